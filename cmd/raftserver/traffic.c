@@ -260,7 +260,7 @@ void traffic_follow_members(void)
 
     /* A probe shows a change of the voters later than the messages do. */
     if (!probes.recipe.reads_traffic || !voters_are_founders()) {
-        raft_traffic_witness_doubt_voters(traffic.node.witness);
+        raft_traffic_examiner_doubt_voters(traffic.node.examiner);
     }
 }
 
@@ -279,7 +279,7 @@ void traffic_start(void)
     }
 
     traffic.node.state = raft_traffic_state_create(&options);
-    traffic.node.witness = traffic_note_create_witness(traffic.node.state);
+    traffic.node.examiner = traffic_note_create_examiner(traffic.node.state);
     traffic_follow_members();
     if (traffic.has_missed) {
         raft_traffic_miss(traffic.node.state);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the note of traffic_note.h, and publishes the findings of the witness.
+ * Keeps the note of traffic_note.h, and publishes the findings of the examiner.
  */
 #include "traffic_note.h"
 
@@ -254,7 +254,8 @@ bool traffic_note_shows_group(void *context, const char *group)
     return strcmp(note.group, group) == 0;
 }
 
-/* -- the witness ------------------------------------------------------------------------------- */
+/* -- the examiner -------------------------------------------------------------------------------
+ */
 
 static bool has_any_restarted(void)
 {
@@ -314,12 +315,12 @@ static bool read_record(void *context, uint32_t slot, struct raft_traffic_record
     return true;
 }
 
-struct raft_traffic_witness *traffic_note_create_witness(struct raft_traffic_state *state)
+struct raft_traffic_examiner *traffic_note_create_examiner(struct raft_traffic_state *state)
 {
-    const struct raft_traffic_witness_options options = {.record = &note.record,
-                                                         .state = state,
-                                                         .find = publish_finding,
-                                                         .share = share_record,
-                                                         .read = read_record};
-    return raft_traffic_witness_create(&options);
+    const struct raft_traffic_examiner_options options = {.record = &note.record,
+                                                          .state = state,
+                                                          .find = publish_finding,
+                                                          .share = share_record,
+                                                          .read = read_record};
+    return raft_traffic_examiner_create(&options);
 }

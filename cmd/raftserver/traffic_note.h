@@ -5,14 +5,14 @@
 #ifndef RAFTSERVER_TRAFFIC_NOTE_H
 #define RAFTSERVER_TRAFFIC_NOTE_H
 
-#include "traffic/witness.h"
+#include "traffic/examiner.h"
 
 void traffic_note_open(void);
 /* Writes the note again. Call it when another part has changed what the checks cover. */
 void traffic_note_write(void);
 
-/* Creates a witness that shares its record through the note, and publishes its findings. */
-struct raft_traffic_witness *traffic_note_create_witness(struct raft_traffic_state *state);
+/* Creates an examiner that shares its record through the note, and publishes its findings. */
+struct raft_traffic_examiner *traffic_note_create_examiner(struct raft_traffic_state *state);
 
 /* Notes what was understood of a message, and what not. */
 void traffic_note_message(const struct raft_traffic_reading *reading,

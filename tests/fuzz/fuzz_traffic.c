@@ -13,8 +13,8 @@
 #include "base/hash.h"
 #include "base/reader.h"
 #include "checkout.h"
+#include "traffic/examiner.h"
 #include "traffic/note.h"
-#include "traffic/witness.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 
@@ -22,7 +22,7 @@ struct result {
     uint64_t hash;
     bool is_stopped;
     struct raft_traffic_state *states[2]; /* nullptr = the values are only hashed */
-    struct raft_traffic_witness *witnesses[2];
+    struct raft_traffic_examiner *examiners[2];
     raft_time now;
 };
 
@@ -83,8 +83,8 @@ static void take(void *context, const struct raft_traffic_value *value)
     for (size_t i = 0; i < 2; i++) {
         const struct raft_traffic_message message =
             raft_traffic_state_take(result->states[i], &reading, route, result->now);
-        raft_traffic_witness_take(result->witnesses[i], &reading, &message,
-                                  &(struct raft_traffic_way){.port_owner = 2}, result->now);
+        raft_traffic_examiner_take(result->examiners[i], &reading, &message,
+                                   &(struct raft_traffic_way){.port_owner = 2}, result->now);
     }
     char group[RAFT_TRAFFIC_NAME_BYTES];
     raft_traffic_find_group(&reading, group);
@@ -135,14 +135,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
             .self = i + 1, .config = {.count = 3, .members = {{1, 1}, {2, 1}, {3, 1}}}});
         raft_traffic_read_record(nullptr, &records[i]);
         records[i].node = i + 1;
-        whole.witnesses[i] = raft_traffic_witness_create(&(struct raft_traffic_witness_options){
+        whole.examiners[i] = raft_traffic_examiner_create(&(struct raft_traffic_examiner_options){
             &records[i], whole.states[i], check_finding, check_record, read_other, &records[i]});
     }
     feed(&whole, (struct raft_span){data, bytes}, bytes);
     feed(&parts, (struct raft_span){data, bytes}, 1 + bytes % 13);
     ASSERT(whole.is_stopped || parts.is_stopped || whole.hash == parts.hash);
-    raft_traffic_witness_destroy(&whole.witnesses[0]);
-    raft_traffic_witness_destroy(&whole.witnesses[1]);
+    raft_traffic_examiner_destroy(&whole.examiners[0]);
+    raft_traffic_examiner_destroy(&whole.examiners[1]);
     raft_traffic_state_destroy(&whole.states[0]);
     raft_traffic_state_destroy(&whole.states[1]);
     return 0;

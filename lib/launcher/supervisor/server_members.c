@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* A "witness" is a running voter of cluster.json whose process has published a list of members. */
+/* An "informant" is a running voter of cluster.json whose process has published a list of members.
+ */
 #include "supervisor/server_members.h"
 
 #include "notes/probed.h"
 #include "raft/config.h"
 #include "supervisor/requests.h"
 
-struct member_witness {
+struct member_informant {
     struct raft_config listed;
     bool has_outside_voters;
     bool leads;
@@ -18,7 +19,7 @@ struct testimony {
     bool is_removal_final;
     struct raft_config survivors; /* the list of a survivor; count 0 = there is none */
     uint32_t count;
-    struct member_witness witnesses[RAFT_NODES_MAX];
+    struct member_informant informants[RAFT_NODES_MAX];
 };
 
 static void hear_voter(const struct raft_supervisor *supervisor, const struct raft_child *child,
@@ -43,10 +44,10 @@ static void hear_voter(const struct raft_supervisor *supervisor, const struct ra
     }
 
     testimony->is_removal_final = note.is_removal_final;
-    testimony->witnesses[testimony->count++] =
-        (struct member_witness){.listed = note.listed,
-                                .has_outside_voters = note.has_outside_voters,
-                                .leads = record.role == RAFT_ROLE_LEADER};
+    testimony->informants[testimony->count++] =
+        (struct member_informant){.listed = note.listed,
+                                  .has_outside_voters = note.has_outside_voters,
+                                  .leads = record.role == RAFT_ROLE_LEADER};
 }
 
 /* Returns whether the lists agree that the node has these flags; 0 = it is no member.
@@ -59,13 +60,13 @@ static bool is_confirmed(const struct testimony *testimony, raft_id id, uint32_t
     uint32_t count = 0;
     bool has_leader = false;
     for (uint32_t i = 0; i < testimony->count; i++) {
-        const struct member_witness *witness = &testimony->witnesses[i];
+        const struct member_informant *informant = &testimony->informants[i];
 
         /* The outside voter may be this node under another name. */
-        bool is_doubtful = flags == 0 && witness->has_outside_voters;
-        if (raft_config_flags(&witness->listed, id) == flags && !is_doubtful) {
+        bool is_doubtful = flags == 0 && informant->has_outside_voters;
+        if (raft_config_flags(&informant->listed, id) == flags && !is_doubtful) {
             count++;
-            has_leader |= witness->leads;
+            has_leader |= informant->leads;
         }
     }
 
@@ -75,8 +76,8 @@ static bool is_confirmed(const struct testimony *testimony, raft_id id, uint32_t
     return count > testimony->voters / 2 && (flags != 0 || has_leader);
 }
 
-/* A cluster of one node can tell the others that they are removed. That node is no witness, so the
- * word of a node that has ended counts only if all running voters are witnesses. */
+/* A cluster of one node can tell the others that they are removed. That node is no informant, so
+ * the word of a node that has ended counts only if all running voters are informants. */
 static bool has_ended_as_removed(const struct raft_supervisor *supervisor,
                                  const struct testimony *testimony, const struct raft_child *child)
 {

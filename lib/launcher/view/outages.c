@@ -23,11 +23,11 @@ static bool is_before(struct raft_instant one, struct raft_instant other)
     return one.cluster_us < other.cluster_us;
 }
 
-bool raft_outages_are_witnessed(const struct raft_outages *outages,
-                                const struct raft_outage_list *list, raft_time from)
+bool raft_outages_are_of_writers(const struct raft_outages *outages,
+                                 const struct raft_outage_list *list, raft_time from)
 {
     bool lasts_unseen =
-        list->count > 0 && list->last.ending == RAFT_OUTAGE_LASTS && !list->last.is_witnessed;
+        list->count > 0 && list->last.ending == RAFT_OUTAGE_LASTS && !list->last.is_of_writers;
     return !lasts_unseen && raft_writers_have_seen_all(&outages->writers, from);
 }
 
@@ -120,7 +120,7 @@ static void join(struct raft_outage *whole, const struct raft_outage *part)
     whole->begin = first.begin;
     whole->cause = first.cause;
     whole->is_approximate = first.is_approximate;
-    whole->is_witnessed = first.is_witnessed && second.is_witnessed;
+    whole->is_of_writers = first.is_of_writers && second.is_of_writers;
     whole->spans_suspend = first.spans_suspend && second.spans_suspend;
 }
 
@@ -225,7 +225,7 @@ static void begin_wait(struct raft_outages *outages, struct raft_instant begin, 
     list_wait(outages, begin, RAFT_OUTAGE_GAP);
     outages->has_wait = true;
     outages->wait = (struct raft_outage){.cause = {.leader = outages->leader.id, .is_stall = true},
-                                         .is_witnessed = true,
+                                         .is_of_writers = true,
                                          .pause_us = pause_us,
                                          .begin = begin};
     explain_wait(&outages->wait, &outages->suspect);

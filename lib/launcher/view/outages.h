@@ -66,7 +66,7 @@ struct raft_outage_cause {
 struct raft_outage {
     struct raft_outage_cause cause;
     bool is_approximate; /* it counts from when the leader was last seen to work */
-    bool is_witnessed;   /* it is a wait of clients */
+    bool is_of_writers;  /* it is a wait of clients */
     uint64_t pause_us;   /* of those clients before it, in which it may have begun */
     bool spans_suspend;  /* it is only a stall, during which the machine was suspended */
     struct raft_instant begin;
@@ -153,8 +153,8 @@ static inline const struct raft_outage *raft_outage_at(const struct raft_outage_
 }
 
 /* Returns whether clients have seen all that happened after this time. */
-bool raft_outages_are_witnessed(const struct raft_outages *outages,
-                                const struct raft_outage_list *list, raft_time from);
+bool raft_outages_are_of_writers(const struct raft_outages *outages,
+                                 const struct raft_outage_list *list, raft_time from);
 
 uint64_t raft_outage_us(const struct raft_outage *outage);
 

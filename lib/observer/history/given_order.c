@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Checks the order that the operations themselves give, such as their log indexes. That order is a
- * "witness" of linearizability if it respects real time (an operation that was answered before
+ * Checks the order that the operations themselves give, such as their log indexes. That order
+ * proves linearizability if it respects real time (an operation that was answered before
  * another was called comes first), and if the model gives the same results in this order.
  * Operations of unknown outcome without an order are left out.
  */
@@ -15,7 +15,7 @@ static bool respects_time(const struct raft_history_operation *const *sorted, ui
 static bool has_same_results(const struct raft_history_part *part,
                              const struct raft_history_operation *const *sorted, uint32_t count);
 
-bool raft_history_witness(const struct raft_history_part *part)
+bool raft_history_check_given_order(const struct raft_history_part *part)
 {
     const struct raft_history_operation **sorted = raft_calloc(part->count + 1, sizeof(void *));
     uint32_t count = 0;

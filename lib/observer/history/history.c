@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Collects operations, and judges them object by object (history.h). A "part" holds the operations
- * of one object. witness.c checks their given order; if that fails, search.c tries all orders.
+ * of one object. given_order.c checks their given order; if that fails, search.c tries all orders.
  */
 #include "history/history.h"
 
@@ -82,8 +82,8 @@ void raft_history_check(const struct raft_history *history, uint64_t states_max,
         report->objects++;
 
         /* The given order is quick to check. The search may be exponential, so it comes second. */
-        if (raft_history_witness(&part)) {
-            report->witnessed++;
+        if (raft_history_check_given_order(&part)) {
+            report->in_given_order++;
         } else {
             search_part(&part, states_max, report);
         }

@@ -101,11 +101,11 @@ enum { RAFT_HISTORY_CONFLICT_MAX = 16 };
 
 struct raft_history_report {
     enum raft_history_verdict verdict;
-    uint32_t objects;   /* judged */
-    uint32_t witnessed; /* of them proven by the order that their operations give */
-    uint64_t states;    /* visited by searches */
-    uint64_t object;    /* illegal, undecided: which one */
-    bool is_too_long;   /* undecided: the cause is the number of operations, not of their orders */
+    uint32_t objects;        /* judged */
+    uint32_t in_given_order; /* of them proven by the order that their operations give */
+    uint64_t states;         /* visited by searches */
+    uint64_t object;         /* illegal, undecided: which one */
+    bool is_too_long; /* undecided: the cause is the number of operations, not of their orders */
     /* Illegal: the numbers of operations whose answers contradict each other. conflict_count may be
      * more than are listed. */
     uint32_t conflict[RAFT_HISTORY_CONFLICT_MAX];

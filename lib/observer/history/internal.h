@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The inside of a history: the operations of one object, for witness.c, search.c and shrink.c.
+ * The inside of a history: the operations of one object, for given_order.c, search.c and shrink.c.
  */
 #ifndef RAFT_HISTORY_INTERNAL_H
 #define RAFT_HISTORY_INTERNAL_H
@@ -30,7 +30,7 @@ void raft_history_part_add(struct raft_history_part *part,
 void raft_history_part_finish(struct raft_history_part *part);
 
 /* Does the order that the operations give explain them? */
-bool raft_history_witness(const struct raft_history_part *part);
+bool raft_history_check_given_order(const struct raft_history_part *part);
 
 /* Searches for any order; adds the number of visited states to states. */
 enum raft_history_verdict raft_history_wing_gong(const struct raft_history_part *part,

@@ -27,11 +27,11 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
     }
 
     bool has_writers = raft_writers_are_writing(&outages->writers) || outages->writers.ended != 0;
-    bool is_witnessed = raft_outages_are_witnessed(outages, &incidents->outages, 0);
-    if (has_writers && !is_witnessed) {
+    bool is_of_writers = raft_outages_are_of_writers(outages, &incidents->outages, 0);
+    if (has_writers && !is_of_writers) {
         return RAFT_INCIDENTS_UNWATCHED;
     }
-    if (outages->has_unseen_waits && !is_witnessed) {
+    if (outages->has_unseen_waits && !is_of_writers) {
         return RAFT_INCIDENTS_UNSEEN_WAITS;
     }
 
@@ -43,7 +43,7 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
         return RAFT_INCIDENTS_MISSING_EVENTS;
     }
 
-    if (!is_witnessed && incidents->count > 0 && is_early_loss(&incidents->list[0])) {
+    if (!is_of_writers && incidents->count > 0 && is_early_loss(&incidents->list[0])) {
         return RAFT_INCIDENTS_EARLY_LOSS;
     }
     return outages->has_served ? RAFT_INCIDENTS_COMPLETE : RAFT_INCIDENTS_NEVER_READY;
@@ -64,7 +64,7 @@ static void add_incident(struct raft_incidents *incidents, const struct raft_fai
 /* A probe may show an election only after the clients have got their first acknowledgement. */
 static bool precedes_end(const struct raft_failover *failover, const struct raft_outage *outage)
 {
-    if (outage->is_witnessed && failover->timing != RAFT_FAILOVER_UNTIMED) {
+    if (outage->is_of_writers && failover->timing != RAFT_FAILOVER_UNTIMED) {
         return failover->begin.cluster_us < outage->end.cluster_us;
     }
     return failover->end.cluster_us <= outage->end.cluster_us;

@@ -136,7 +136,7 @@ void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT
         raft_text_format(text, RAFT_OUTAGE_TEXT, "the %s callback blocked n%u for %llu ms",
                          cause->callback.name, cause->callback.node,
                          (unsigned long long)cause->callback.took_us / 1000);
-    } else if (cause->is_stall && outage->is_witnessed) {
+    } else if (cause->is_stall && outage->is_of_writers) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "no write was acknowledged");
     } else if (cause->is_stall) {
         describe_stall(cause, text);
@@ -195,7 +195,7 @@ void raft_outage_describe(const struct raft_outage *outage, char text[RAFT_OUTAG
     const char *prefix = "";
     if (is_refusal(&outage->cause)) {
         prefix = "writes were refused: ";
-    } else if (outage->cause.is_stall && !outage->is_witnessed) {
+    } else if (outage->cause.is_stall && !outage->is_of_writers) {
         prefix = "writes waited: ";
     }
 

@@ -167,7 +167,7 @@ static struct raft_run_figure measure_outage(const struct raft_run_meter *meter,
         allow_for(&figure, RAFT_BLIND_START, clip_us(meter, meter->first_elected, served));
     }
 
-    if (raft_outages_are_witnessed(&meter->timeline.outages, list, meter->from.cluster_us)) {
+    if (raft_outages_are_of_writers(&meter->timeline.outages, list, meter->from.cluster_us)) {
         allow_for_pauses(meter, list, &figure);
     } else if (raft_view_kind(view) == RAFT_KIND_SERVER) {
         allow_for(&figure, RAFT_BLIND_UNWATCHED, UINT64_MAX);

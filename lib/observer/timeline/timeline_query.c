@@ -92,7 +92,7 @@ struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeli
 static bool sees_waits(const struct raft_timeline *timeline, const struct raft_outage_list *list)
 {
     return !timeline->outages.has_unseen_waits ||
-           raft_outages_are_witnessed(&timeline->outages, list, 0);
+           raft_outages_are_of_writers(&timeline->outages, list, 0);
 }
 
 void raft_timeline_add_outages(const struct raft_timeline *timeline,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Keeps the messages that a verdict may need, and words the findings (witness.h). Begin with
- * raft_traffic_witness_take() at the end.
+ * Keeps the messages that a verdict may need, and words the findings (examiner.h). Begin with
+ * raft_traffic_examiner_take() at the end.
  *
  * The "record" is what this node shares with the others and with its later processes. A "claim" in
  * it describes its first append of a term, and a "line" is a message as a finding quotes it
@@ -9,7 +9,7 @@
  *
  * A program may count the end of its log one higher or lower, so indexes must differ by two.
  */
-#include "traffic/witness.h"
+#include "traffic/examiner.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -55,8 +55,8 @@ struct own_entries {
     char suspect_line[RAFT_TRAFFIC_LINE_BYTES];
 };
 
-struct raft_traffic_witness {
-    struct raft_traffic_witness_options options;
+struct raft_traffic_examiner {
+    struct raft_traffic_examiner_options options;
     struct raft_traffic_record *record;
     struct raft_traffic_record other; /* of the node that was read last */
     struct own_campaign campaign;
@@ -79,112 +79,114 @@ struct raft_traffic_witness {
     char line[RAFT_TRAFFIC_LINE_BYTES]; /* "" = it has not been quoted yet */
 };
 
-struct raft_traffic_witness *
-raft_traffic_witness_create(const struct raft_traffic_witness_options *options)
+struct raft_traffic_examiner *
+raft_traffic_examiner_create(const struct raft_traffic_examiner_options *options)
 {
-    struct raft_traffic_witness *witness = raft_calloc(1, sizeof *witness);
+    struct raft_traffic_examiner *examiner = raft_calloc(1, sizeof *examiner);
     const struct raft_program_promise promise = {.term = options->record->promise.term,
                                                  .vote = options->record->promise.vote};
 
-    witness->options = *options;
-    witness->record = options->record;
-    witness->entries.first = 1;
+    examiner->options = *options;
+    examiner->record = options->record;
+    examiner->entries.first = 1;
     raft_traffic_recall(options->state, &promise);
-    return witness;
+    return examiner;
 }
 
-void raft_traffic_witness_destroy(struct raft_traffic_witness **witness)
+void raft_traffic_examiner_destroy(struct raft_traffic_examiner **examiner)
 {
-    free(*witness);
-    *witness = nullptr;
+    free(*examiner);
+    *examiner = nullptr;
 }
 
-void raft_traffic_witness_doubt_voters(struct raft_traffic_witness *witness)
+void raft_traffic_examiner_doubt_voters(struct raft_traffic_examiner *examiner)
 {
-    witness->has_unknown_voters = true;
+    examiner->has_unknown_voters = true;
 }
 
 /* Returns the line of the present message. */
-static const char *quote(struct raft_traffic_witness *witness)
+static const char *quote(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_message *meaning = &witness->message->meaning;
+    const struct raft_message *meaning = &examiner->message->meaning;
     char text[RAFT_TRAFFIC_TEXT_BYTES];
-    if (witness->line[0] == 0) {
-        raft_traffic_quote(witness->reading, text);
-        raft_text_format(witness->line, sizeof witness->line, "n%u to n%u: %s", meaning->from,
+    if (examiner->line[0] == 0) {
+        raft_traffic_quote(examiner->reading, text);
+        raft_text_format(examiner->line, sizeof examiner->line, "n%u to n%u: %s", meaning->from,
                          meaning->to, text);
     }
 
-    return witness->line;
+    return examiner->line;
 }
 
-static void keep_line(struct raft_traffic_witness *witness, char line[RAFT_TRAFFIC_LINE_BYTES])
+static void keep_line(struct raft_traffic_examiner *examiner, char line[RAFT_TRAFFIC_LINE_BYTES])
 {
-    memcpy(line, quote(witness), RAFT_TRAFFIC_LINE_BYTES);
+    memcpy(line, quote(examiner), RAFT_TRAFFIC_LINE_BYTES);
 }
 
-static void share(struct raft_traffic_witness *witness)
+static void share(struct raft_traffic_examiner *examiner)
 {
-    witness->is_changed = false;
-    witness->options.share(witness->options.context);
+    examiner->is_changed = false;
+    examiner->options.share(examiner->options.context);
 }
 
-static void publish(const struct raft_traffic_witness *witness,
+static void publish(const struct raft_traffic_examiner *examiner,
                     struct raft_traffic_finding *finding)
 {
-    raft_traffic_explain_guesses(&witness->guesses, finding->rule, finding->guess,
+    raft_traffic_explain_guesses(&examiner->guesses, finding->rule, finding->guess,
                                  sizeof finding->guess);
-    witness->options.find(witness->options.context, finding);
+    examiner->options.find(examiner->options.context, finding);
 }
 
-static void report(const struct raft_traffic_witness *witness, struct raft_traffic_finding *finding)
+static void report(const struct raft_traffic_examiner *examiner,
+                   struct raft_traffic_finding *finding)
 {
-    if (finding->doubt == nullptr && witness->record->group_doubt[0] != 0) {
-        finding->doubt = witness->record->group_doubt;
+    if (finding->doubt == nullptr && examiner->record->group_doubt[0] != 0) {
+        finding->doubt = examiner->record->group_doubt;
     }
 
-    publish(witness, finding);
+    publish(examiner, finding);
 }
 
 /* -- groups ------------------------------------------------------------------------------------ */
 
-static bool ignores_ports(const struct raft_traffic_witness *witness)
+static bool ignores_ports(const struct raft_traffic_examiner *examiner)
 {
-    return raft_program_names_has(witness->reading->keys.names, RAFT_PROGRAM_IGNORE, "port");
+    return raft_program_names_has(examiner->reading->keys.names, RAFT_PROGRAM_IGNORE, "port");
 }
 
-static void find_marks(const struct raft_traffic_witness *witness, struct raft_traffic_marks *marks)
+static void find_marks(const struct raft_traffic_examiner *examiner,
+                       struct raft_traffic_marks *marks)
 {
-    const struct raft_traffic_way *way = witness->way;
+    const struct raft_traffic_way *way = examiner->way;
     char kind[16];
     marks->count = 0;
     if (way->greeting != nullptr) {
         *marks = *way->greeting;
     }
 
-    raft_traffic_add_unread(witness->reading, marks);
+    raft_traffic_add_unread(examiner->reading, marks);
 
-    if (!ignores_ports(witness)) {
+    if (!ignores_ports(examiner)) {
         raft_text_format(kind, sizeof kind, "%u", way->port_kind);
         raft_traffic_mark(marks, "port", kind);
     }
 }
 
-static void doubt_groups(struct raft_traffic_witness *witness, const char *names)
+static void doubt_groups(struct raft_traffic_examiner *examiner, const char *names)
 {
-    char *doubt = witness->record->group_doubt;
+    char *doubt = examiner->record->group_doubt;
     if (doubt[0] == 0 && names[0] != 0) {
         raft_traffic_doubt_groups(names, doubt, RAFT_TRAFFIC_DOUBT_BYTES);
-        witness->is_changed = true;
+        examiner->is_changed = true;
     }
 }
 
-static void note_port(struct raft_traffic_witness *witness)
+static void note_port(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_traffic_way *way = witness->way;
-    struct raft_traffic_ports *ports = &witness->ports;
+    const struct raft_traffic_way *way = examiner->way;
+    struct raft_traffic_ports *ports = &examiner->ports;
     struct raft_traffic_port *known = ports->list;
-    if (way->port_kind != 0 || ignores_ports(witness)) {
+    if (way->port_kind != 0 || ignores_ports(examiner)) {
         return;
     }
 
@@ -200,68 +202,68 @@ static void note_port(struct raft_traffic_witness *witness)
         ports->count++;
     } else if (known->port != way->port) {
         known->has_several = true;
-        doubt_groups(witness, ",port");
+        doubt_groups(examiner, ",port");
     }
 }
 
-static void compare_with_sample(struct raft_traffic_witness *witness,
+static void compare_with_sample(struct raft_traffic_examiner *examiner,
                                 struct raft_traffic_sample *sample)
 {
     struct raft_traffic_marks marks;
     char names[64] = "";
 
-    find_marks(witness, &marks);
+    find_marks(examiner, &marks);
     if (sample->is_taken) {
         raft_traffic_compare_marks(&sample->marks, &marks, names, sizeof names);
-        doubt_groups(witness, names);
+        doubt_groups(examiner, names);
     } else {
         *sample = (struct raft_traffic_sample){.is_taken = true, .marks = marks};
-        witness->is_changed = true;
+        examiner->is_changed = true;
     }
 }
 
 /* Appends are many. Those of another group show when its term or leader differs. */
-static void look_for_groups(struct raft_traffic_witness *witness)
+static void look_for_groups(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_message *meaning = &witness->message->meaning;
+    const struct raft_message *meaning = &examiner->message->meaning;
     uint64_t origin = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, meaning->term), meaning->from);
 
-    note_port(witness);
+    note_port(examiner);
     if (meaning->type == RAFT_MESSAGE_VOTE && !meaning->vote.pre) {
-        compare_with_sample(witness, &witness->record->votes);
-    } else if (meaning->type == RAFT_MESSAGE_APPEND && !witness->message->is_vague &&
-               origin != witness->sampled) {
-        witness->sampled = origin;
-        compare_with_sample(witness, &witness->record->appends);
+        compare_with_sample(examiner, &examiner->record->votes);
+    } else if (meaning->type == RAFT_MESSAGE_APPEND && !examiner->message->is_vague &&
+               origin != examiner->sampled) {
+        examiner->sampled = origin;
+        compare_with_sample(examiner, &examiner->record->appends);
     }
 }
 
 /* -- the verdicts of the rules ----------------------------------------------------------------- */
 
-static void report_forgotten_term(struct raft_traffic_witness *witness)
+static void report_forgotten_term(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_traffic_record *record = witness->record;
-    const struct raft_traffic_message *message = witness->message;
+    const struct raft_traffic_record *record = examiner->record;
+    const struct raft_traffic_message *message = examiner->message;
     bool asks = message->meaning.type == RAFT_MESSAGE_VOTE;
     struct raft_traffic_finding finding = {.rule = RULE(TERM_KEPT),
                                            .term = record->promise.term,
-                                           .lines = {record->promise.line, quote(witness)}};
+                                           .lines = {record->promise.line, quote(examiner)}};
 
     raft_text_format(finding.text, sizeof finding.text,
                      "n%u had reached term %llu, but after a restart it %s in term %llu",
                      record->node, (ull)record->promise.term, asks ? "asks for votes" : "votes",
                      (ull)(asks ? message->meaning.term : message->request->meaning.term));
-    report(witness, &finding);
+    report(examiner, &finding);
 }
 
-static void report_second_vote(struct raft_traffic_witness *witness,
+static void report_second_vote(struct raft_traffic_examiner *examiner,
                                const struct raft_program_verdict *verdict)
 {
-    const struct raft_traffic_record *record = witness->record;
+    const struct raft_traffic_record *record = examiner->record;
     bool has_restarted = verdict->rule == RULE(VOTE_KEPT);
     struct raft_traffic_finding finding = {.rule = verdict->rule,
                                            .term = verdict->term,
-                                           .lines = {record->promise.line, quote(witness)}};
+                                           .lines = {record->promise.line, quote(examiner)}};
 
     if (record->promise.term != verdict->term || record->promise.vote != verdict->proofs[0].from) {
         return; /* The first vote cannot be quoted any more. */
@@ -272,17 +274,17 @@ static void report_second_vote(struct raft_traffic_witness *witness,
                      (ull)verdict->term, verdict->proofs[0].from,
                      has_restarted ? "after a restart " : "", verdict->proofs[1].from);
 
-    report(witness, &finding);
+    report(examiner, &finding);
 }
 
 /* For the first append of a term in which the node has not asked for votes. */
-static uint32_t clues_of_missing_election(const struct raft_traffic_witness *witness)
+static uint32_t clues_of_missing_election(const struct raft_traffic_examiner *examiner)
 {
-    const struct own_campaign *campaign = &witness->campaign;
+    const struct own_campaign *campaign = &examiner->campaign;
     uint32_t clues = RAFT_CLUE_NO_CAMPAIGN;
 
     /* A leadership that ended before its last campaign explains nothing. */
-    if (witness->has_led && witness->led >= campaign->term) {
+    if (examiner->has_led && examiner->led >= campaign->term) {
         clues |= RAFT_CLUE_LED_BEFORE;
     } else if (campaign->has_vote) {
         clues |= RAFT_CLUE_OLD_VOTE;
@@ -296,24 +298,24 @@ static uint32_t clues_of_missing_election(const struct raft_traffic_witness *wit
     return clues;
 }
 
-static uint32_t clues_of_missing_votes(const struct raft_traffic_witness *witness)
+static uint32_t clues_of_missing_votes(const struct raft_traffic_examiner *examiner)
 {
-    uint32_t clues = witness->campaign.term > 1 ? RAFT_CLUE_LATER_TERM : 0;
-    if (witness->campaign.has_refusal) {
+    uint32_t clues = examiner->campaign.term > 1 ? RAFT_CLUE_LATER_TERM : 0;
+    if (examiner->campaign.has_refusal) {
         clues |= RAFT_CLUE_REFUSAL;
     }
-    if (witness->campaign.outdated_vote[0] != 0) {
+    if (examiner->campaign.outdated_vote[0] != 0) {
         clues |= RAFT_CLUE_OLD_REPLY;
     }
-    if (witness->has_led && witness->led < witness->campaign.term) {
+    if (examiner->has_led && examiner->led < examiner->campaign.term) {
         clues |= RAFT_CLUE_LED_BEFORE;
     }
     return clues;
 }
 
-static void report_missing_votes(struct raft_traffic_witness *witness, raft_term term)
+static void report_missing_votes(struct raft_traffic_examiner *examiner, raft_term term)
 {
-    const struct own_campaign *campaign = &witness->campaign;
+    const struct own_campaign *campaign = &examiner->campaign;
     struct raft_traffic_finding finding = {.rule = RULE(MAJORITY), .term = term};
     uint32_t count = 0;
     finding.lines[count++] = campaign->line;
@@ -322,14 +324,14 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
         raft_text_format(finding.text, sizeof finding.text,
                          "n%u sends an append in term %llu, but it last asked for votes in term "
                          "%llu",
-                         witness->record->node, (ull)term, (ull)campaign->term);
-        finding.clues = clues_of_missing_election(witness);
+                         examiner->record->node, (ull)term, (ull)campaign->term);
+        finding.clues = clues_of_missing_election(examiner);
     } else {
-        uint32_t votes = raft_traffic_count_votes(witness->options.state);
+        uint32_t votes = raft_traffic_count_votes(examiner->options.state);
         raft_text_format(finding.text, sizeof finding.text,
                          "n%u leads term %llu with %u vote%s, its own included",
-                         witness->record->node, (ull)term, votes, raft_plural(votes));
-        finding.clues = clues_of_missing_votes(witness);
+                         examiner->record->node, (ull)term, votes, raft_plural(votes));
+        finding.clues = clues_of_missing_votes(examiner);
     }
 
     /* The replies show which votes it may have counted. Those of a term that it led do not. */
@@ -343,15 +345,15 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
         finding.lines[count++] = campaign->outdated_vote;
     }
 
-    finding.lines[count] = quote(witness);
-    report(witness, &finding);
+    finding.lines[count] = quote(examiner);
+    report(examiner, &finding);
 }
 
 /* A single voter wins without a request. A cluster may begin with one, or shrink to one. */
-static bool may_have_had_majority(const struct raft_traffic_witness *witness, raft_term term)
+static bool may_have_had_majority(const struct raft_traffic_examiner *examiner, raft_term term)
 {
-    const struct own_campaign *campaign = &witness->campaign;
-    if (!witness->has_unknown_voters) {
+    const struct own_campaign *campaign = &examiner->campaign;
+    if (!examiner->has_unknown_voters) {
         return false;
     }
     if (campaign->term != term) {
@@ -359,58 +361,58 @@ static bool may_have_had_majority(const struct raft_traffic_witness *witness, ra
     }
 
     uint32_t voters = 1 + (uint32_t)__builtin_popcountll(campaign->asked);
-    return raft_traffic_count_votes(witness->options.state) > voters / 2;
+    return raft_traffic_count_votes(examiner->options.state) > voters / 2;
 }
 
-static void report_verdict(struct raft_traffic_witness *witness)
+static void report_verdict(struct raft_traffic_examiner *examiner)
 {
     struct raft_program_verdict verdict;
-    if (!raft_traffic_take_verdict(witness->options.state, &verdict)) {
+    if (!raft_traffic_take_verdict(examiner->options.state, &verdict)) {
         return;
     }
 
     if (verdict.rule == RULE(TERM_KEPT)) {
-        report_forgotten_term(witness);
+        report_forgotten_term(examiner);
     } else if (verdict.rule != RULE(MAJORITY)) {
-        report_second_vote(witness, &verdict);
-    } else if (!may_have_had_majority(witness, verdict.term)) {
-        report_missing_votes(witness, verdict.term);
+        report_second_vote(examiner, &verdict);
+    } else if (!may_have_had_majority(examiner, verdict.term)) {
+        report_missing_votes(examiner, verdict.term);
     }
 }
 
-static void note_promise(struct raft_traffic_witness *witness)
+static void note_promise(struct raft_traffic_examiner *examiner)
 {
-    struct raft_traffic_record *record = witness->record;
-    const struct raft_program_promise promise = raft_traffic_promise(witness->options.state);
+    struct raft_traffic_record *record = examiner->record;
+    const struct raft_program_promise promise = raft_traffic_promise(examiner->options.state);
     bool is_same_term = promise.term == record->promise.term;
     if (is_same_term && promise.vote == record->promise.vote) {
         return;
     }
 
     if (!is_same_term || promise.vote != 0) { /* A vote can be withdrawn (rules/rules.c). */
-        keep_line(witness, record->promise.line);
+        keep_line(examiner, record->promise.line);
     }
 
     record->promise.term = promise.term;
     record->promise.vote = promise.vote;
-    witness->is_changed = true;
+    examiner->is_changed = true;
 }
 
 /* A pre-vote names a term that may never begin. */
-static void note_term(struct raft_traffic_witness *witness)
+static void note_term(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_message *meaning = &witness->message->meaning;
+    const struct raft_message *meaning = &examiner->message->meaning;
     bool is_pre = (meaning->type == RAFT_MESSAGE_VOTE && meaning->vote.pre) ||
                   (meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.pre);
     if (meaning->type != 0 && !is_pre) {
-        witness->highest = MAX(witness->highest, meaning->term);
+        examiner->highest = MAX(examiner->highest, meaning->term);
     }
 }
 
-static void note_campaign(struct raft_traffic_witness *witness)
+static void note_campaign(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_traffic_message *request = witness->message;
-    struct own_campaign *campaign = &witness->campaign;
+    const struct raft_traffic_message *request = examiner->message;
+    struct own_campaign *campaign = &examiner->campaign;
     if (request->meaning.vote.pre || request->meaning.term < campaign->term) {
         return;
     }
@@ -430,22 +432,22 @@ static void note_campaign(struct raft_traffic_witness *witness)
     if ((request->missing & BIT(LAST_LOG_TERM)) == 0) {
         campaign->last_term = request->meaning.vote.last_term;
     }
-    keep_line(witness, campaign->line);
+    keep_line(examiner, campaign->line);
 }
 
-static void note_answer(struct raft_traffic_witness *witness)
+static void note_answer(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_traffic_message *reply = witness->message;
+    const struct raft_traffic_message *reply = examiner->message;
     const struct raft_message *asked = &reply->request->meaning;
-    struct own_campaign *campaign = &witness->campaign;
+    struct own_campaign *campaign = &examiner->campaign;
     if (asked->vote.pre) {
         return;
     }
 
-    bool is_outdated = reply->is_yes && asked->term < witness->highest;
+    bool is_outdated = reply->is_yes && asked->term < examiner->highest;
     if (is_outdated) {
         raft_text_format(campaign->outdated_vote, sizeof campaign->outdated_vote,
-                         "%.280s (an outdated vote, for term %llu)", quote(witness),
+                         "%.280s (an outdated vote, for term %llu)", quote(examiner),
                          (ull)asked->term);
     }
     if (asked->term != campaign->term) {
@@ -455,16 +457,16 @@ static void note_answer(struct raft_traffic_witness *witness)
     campaign->has_refusal |= !reply->is_yes;
     campaign->has_vote |= reply->is_yes;
     if (!is_outdated && campaign->answers_count < ANSWERS_MAX) {
-        keep_line(witness, campaign->answers[campaign->answers_count++]);
+        keep_line(examiner, campaign->answers[campaign->answers_count++]);
     }
 }
 
 /* -- a new leader and the other nodes ---------------------------------------------------------- */
 
-static void compare_claims(struct raft_traffic_witness *witness,
+static void compare_claims(struct raft_traffic_examiner *examiner,
                            const struct raft_traffic_claim *own)
 {
-    const struct raft_traffic_record *other = &witness->other;
+    const struct raft_traffic_record *other = &examiner->other;
     const struct raft_traffic_claim *rival = raft_traffic_find_claim(other, own->term);
     char doubt[RAFT_TRAFFIC_DOUBT_BYTES];
     if (rival == nullptr) {
@@ -478,7 +480,7 @@ static void compare_claims(struct raft_traffic_witness *witness,
     raft_text_format(finding.text, sizeof finding.text,
                      is_proved ? "n%u and n%u both lead term %llu"
                                : "n%u and n%u sent appends in term %llu",
-                     other->node, witness->record->node, (ull)own->term);
+                     other->node, examiner->record->node, (ull)own->term);
     finding.doubt = is_proved ? nullptr : doubt;
 
     /* A request for votes can be read, so one of them has sent none. */
@@ -486,15 +488,15 @@ static void compare_claims(struct raft_traffic_witness *witness,
         finding.clues = own->has_campaigned ? rival->clues : own->clues;
     }
 
-    publish(witness, &finding);
+    publish(examiner, &finding);
 }
 
 /* `source` is the record of any node, also of this one. */
-static void compare_with_commit(struct raft_traffic_witness *witness,
+static void compare_with_commit(struct raft_traffic_examiner *examiner,
                                 const struct raft_traffic_record *source)
 {
-    const struct own_campaign *campaign = &witness->campaign;
-    raft_term term = witness->message->meaning.term;
+    const struct own_campaign *campaign = &examiner->campaign;
+    raft_term term = examiner->message->meaning.term;
     bool is_shorter = source->commit.index > campaign->last + 1;
     bool is_older = source->commit.is_of_term && campaign->last_term != 0 &&
                     campaign->last_term < source->commit.term;
@@ -511,13 +513,13 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
     struct raft_traffic_finding finding = {
         .rule = RULE(COMPLETE_LEADER),
         .term = term,
-        .lines = {source->commit.line, campaign->line, quote(witness)},
+        .lines = {source->commit.line, campaign->line, quote(examiner)},
         .doubt = source->group_doubt[0] != 0 ? source->group_doubt : nullptr};
 
     if (!is_shorter) {
         raft_text_format(of_term, sizeof of_term, " in term %llu", (ull)campaign->last_term);
         finding.clues = RAFT_CLUE_OLDER_LOG;
-    } else if (witness->record->had > campaign->last + 1) {
+    } else if (examiner->record->had > campaign->last + 1) {
         finding.clues = RAFT_CLUE_SHORTER_LOG | RAFT_CLUE_HAD_ENTRIES;
     } else {
         finding.clues = RAFT_CLUE_SHORTER_LOG;
@@ -526,10 +528,10 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
     raft_text_format(finding.text, sizeof finding.text,
                      "n%u leads term %llu with a log that ended at %llu%s, but n%u had committed "
                      "entry %llu in term %llu",
-                     witness->record->node, (ull)term, (ull)campaign->last, of_term, source->node,
+                     examiner->record->node, (ull)term, (ull)campaign->last, of_term, source->node,
                      (ull)source->commit.index, (ull)source->commit.term);
 
-    report(witness, &finding);
+    report(examiner, &finding);
 }
 
 static void read_leader_name(const struct raft_program_keys *keys, struct raft_traffic_claim *claim)
@@ -545,34 +547,34 @@ static void read_leader_name(const struct raft_program_keys *keys, struct raft_t
 }
 
 /* Each node shares its claim before it reads the others, so at least the later one sees both. */
-static void claim_term(struct raft_traffic_witness *witness)
+static void claim_term(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_traffic_witness_options *options = &witness->options;
-    raft_term term = witness->message->meaning.term;
+    const struct raft_traffic_examiner_options *options = &examiner->options;
+    raft_term term = examiner->message->meaning.term;
     struct raft_traffic_claim claim = {
         .term = term,
         .has_campaigned = raft_traffic_has_campaigned(options->state, term),
-        .has_free_port = witness->way->port_kind == 0 && !ignores_ports(witness),
-        .ports = witness->ports};
-    claim.is_vague = witness->message->is_vague && !claim.has_campaigned;
+        .has_free_port = examiner->way->port_kind == 0 && !ignores_ports(examiner),
+        .ports = examiner->ports};
+    claim.is_vague = examiner->message->is_vague && !claim.has_campaigned;
     if (!claim.has_campaigned) {
-        claim.clues = clues_of_missing_election(witness);
+        claim.clues = clues_of_missing_election(examiner);
     }
 
-    keep_line(witness, claim.line);
-    read_leader_name(&witness->reading->keys, &claim);
-    find_marks(witness, &claim.marks);
-    *raft_traffic_add_claim(witness->record, term) = claim;
+    keep_line(examiner, claim.line);
+    read_leader_name(&examiner->reading->keys, &claim);
+    find_marks(examiner, &claim.marks);
+    *raft_traffic_add_claim(examiner->record, term) = claim;
 
-    witness->has_led = true;
-    witness->led = term;
-    share(witness);
+    examiner->has_led = true;
+    examiner->led = term;
+    share(examiner);
 
-    compare_with_commit(witness, witness->record);
+    compare_with_commit(examiner, examiner->record);
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        if (options->read(options->context, slot, &witness->other)) {
-            compare_claims(witness, &claim);
-            compare_with_commit(witness, &witness->other);
+        if (options->read(options->context, slot, &examiner->other)) {
+            compare_claims(examiner, &claim);
+            compare_with_commit(examiner, &examiner->other);
         }
     }
 }
@@ -580,30 +582,30 @@ static void claim_term(struct raft_traffic_witness *witness)
 /* The state ignores a vague append of a node that has not campaigned, because a follower may send
  * one. If it has all other fields of a leader's append, only a name may be unknown, and the node
  * may be a second leader. */
-static void doubt_ignored_append(struct raft_traffic_witness *witness, raft_time now)
+static void doubt_ignored_append(struct raft_traffic_examiner *examiner, raft_time now)
 {
-    const struct raft_traffic_message *message = witness->message;
+    const struct raft_traffic_message *message = examiner->message;
     const struct raft_message *meaning = &message->meaning;
     uint32_t fields = BIT(PREV_LOG_INDEX) | BIT(ENTRIES) | BIT(LEADER_COMMIT);
-    bool has_result = witness->reading->layout->places[RAFT_PROGRAM_SUCCESS] >= 0;
+    bool has_result = examiner->reading->layout->places[RAFT_PROGRAM_SUCCESS] >= 0;
     if (!message->is_vague || has_result || (message->missing & fields) != BIT(PREV_LOG_INDEX)) {
         return;
     }
 
     /* Its campaign may have been missed. */
-    if (raft_traffic_has_missed(witness->options.state)) {
+    if (raft_traffic_has_missed(examiner->options.state)) {
         return;
     }
 
     /* An append of a term that the node has led is merely late. */
-    if (meaning->term <= witness->doubted ||
-        raft_traffic_find_claim(witness->record, meaning->term) != nullptr) {
+    if (meaning->term <= examiner->doubted ||
+        raft_traffic_find_claim(examiner->record, meaning->term) != nullptr) {
         return;
     }
 
     /* A follower may forward entries to its leader. */
     struct raft_node_status status = {0};
-    raft_traffic_status(witness->options.state, now, &status);
+    raft_traffic_status(examiner->options.state, now, &status);
     if (status.core.leader == meaning->to) {
         return;
     }
@@ -611,23 +613,23 @@ static void doubt_ignored_append(struct raft_traffic_witness *witness, raft_time
     struct raft_traffic_finding finding = {
         .rule = RULE(ONE_LEADER),
         .term = meaning->term,
-        .lines = {quote(witness)},
+        .lines = {quote(examiner)},
         .doubt = "no previous index is recognized in that message, so a follower may send it; if "
                  "it has one, add --fields prev_log_index=NAME"};
     raft_text_format(finding.text, sizeof finding.text,
                      "n%u seems to send an append in term %llu without having won it",
                      meaning->from, (ull)meaning->term);
 
-    witness->doubted = meaning->term;
-    report(witness, &finding);
+    examiner->doubted = meaning->term;
+    report(examiner, &finding);
 }
 
 /* Whether the append that is sent commits an entry which the node has written in this term. */
-static bool commits_own_entry(const struct raft_traffic_witness *witness)
+static bool commits_own_entry(const struct raft_traffic_examiner *examiner)
 {
-    const struct raft_message *meaning = &witness->message->meaning;
-    const struct own_campaign *campaign = &witness->campaign;
-    bool has_prev = (witness->message->missing & (BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM))) == 0;
+    const struct raft_message *meaning = &examiner->message->meaning;
+    const struct own_campaign *campaign = &examiner->campaign;
+    bool has_prev = (examiner->message->missing & (BIT(PREV_LOG_INDEX) | BIT(PREV_LOG_TERM))) == 0;
 
     /* The commit index must lie beyond the log that it had as a candidate. Also the previous entry
      * must have this term, and be committed. */
@@ -637,28 +639,28 @@ static bool commits_own_entry(const struct raft_traffic_witness *witness)
            meaning->append.prev_index <= meaning->append.commit;
 }
 
-static void note_commit(struct raft_traffic_witness *witness, bool is_sent, raft_time now)
+static void note_commit(struct raft_traffic_examiner *examiner, bool is_sent, raft_time now)
 {
-    struct raft_traffic_record *record = witness->record;
-    const struct raft_message *meaning = &witness->message->meaning;
-    raft_index had = raft_traffic_commit(witness->options.state);
+    struct raft_traffic_record *record = examiner->record;
+    const struct raft_message *meaning = &examiner->message->meaning;
+    raft_index had = raft_traffic_commit(examiner->options.state);
     bool is_higher =
-        is_sent && !witness->message->is_vague && meaning->append.commit > record->commit.index;
+        is_sent && !examiner->message->is_vague && meaning->append.commit > record->commit.index;
 
-    if (now < witness->share_at || (!is_higher && had <= record->had)) {
+    if (now < examiner->share_at || (!is_higher && had <= record->had)) {
         return;
     }
 
     if (is_higher) {
         record->commit.term = meaning->term;
         record->commit.index = meaning->append.commit;
-        record->commit.is_of_term = commits_own_entry(witness);
-        keep_line(witness, record->commit.line);
+        record->commit.is_of_term = commits_own_entry(examiner);
+        keep_line(examiner, record->commit.line);
     }
 
     record->had = MAX(record->had, had);
-    witness->share_at = now + SHARE_US;
-    witness->is_changed = true;
+    examiner->share_at = now + SHARE_US;
+    examiner->is_changed = true;
 }
 
 /* -- the entries of a former leader ------------------------------------------------------------ */
@@ -671,24 +673,24 @@ static bool has_entries_and_place(const struct raft_traffic_message *append)
 
 /* A message that is not understood may be a snapshot. It may wait in a buffer while the node sends
  * further entries, so none of its present term is certain any more. */
-static void forget_entries(struct raft_traffic_witness *witness)
+static void forget_entries(struct raft_traffic_examiner *examiner)
 {
-    witness->entries.last = 0;
-    witness->unsure = witness->campaign.term;
+    examiner->entries.last = 0;
+    examiner->unsure = examiner->campaign.term;
 }
 
-static void note_sent_entries(struct raft_traffic_witness *witness)
+static void note_sent_entries(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_message *meaning = &witness->message->meaning;
-    const struct own_campaign *campaign = &witness->campaign;
-    struct own_entries *entries = &witness->entries;
+    const struct raft_message *meaning = &examiner->message->meaning;
+    const struct own_campaign *campaign = &examiner->campaign;
+    struct own_entries *entries = &examiner->entries;
     raft_index last = meaning->append.prev_index + meaning->append.count;
-    if (!has_entries_and_place(witness->message) || campaign->term != meaning->term ||
-        !campaign->has_last || !raft_traffic_leads(witness->options.state, meaning->term)) {
+    if (!has_entries_and_place(examiner->message) || campaign->term != meaning->term ||
+        !campaign->has_last || !raft_traffic_leads(examiner->options.state, meaning->term)) {
         return;
     }
 
-    if (meaning->term <= witness->unsure) {
+    if (meaning->term <= examiner->unsure) {
         return;
     }
 
@@ -696,17 +698,17 @@ static void note_sent_entries(struct raft_traffic_witness *witness)
         *entries = (struct own_entries){.term = meaning->term, .first = campaign->last + 2};
     }
 
-    if (last > entries->last && witness->entries.suspect == 0) {
+    if (last > entries->last && examiner->entries.suspect == 0) {
         entries->last = last;
-        keep_line(witness, entries->line);
+        keep_line(examiner, entries->line);
     }
 }
 
 /* The node may accept any append that it gets, and then loses what follows its previous entry. */
-static void note_received_entries(struct raft_traffic_witness *witness)
+static void note_received_entries(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_traffic_message *append = witness->message;
-    struct own_entries *entries = &witness->entries;
+    const struct raft_traffic_message *append = examiner->message;
+    struct own_entries *entries = &examiner->entries;
     raft_index prev = append->meaning.append.prev_index;
     if (append->meaning.term <= entries->term) {
         return;
@@ -714,26 +716,26 @@ static void note_received_entries(struct raft_traffic_witness *witness)
 
     /* A heartbeat changes no log, but unknown keys may hold a snapshot. */
     if (append->is_vague) {
-        if (raft_traffic_find_form(witness->reading).unknown != 0) {
-            forget_entries(witness);
+        if (raft_traffic_find_form(examiner->reading).unknown != 0) {
+            forget_entries(examiner);
         }
         return;
     }
 
     if (has_entries_and_place(append) && prev >= entries->first && prev <= entries->last &&
         append->meaning.append.prev_term != entries->term && prev != entries->suspect) {
-        keep_line(witness, entries->suspect_line);
+        keep_line(examiner, entries->suspect_line);
         entries->suspect = prev;
     }
 
     entries->last = MIN(entries->last, prev);
 }
 
-static void judge_acceptance(struct raft_traffic_witness *witness)
+static void judge_acceptance(struct raft_traffic_examiner *examiner)
 {
-    const struct raft_traffic_message *reply = witness->message;
+    const struct raft_traffic_message *reply = examiner->message;
     const struct raft_message *asked = &reply->request->meaning;
-    const struct own_entries *entries = &witness->entries;
+    const struct own_entries *entries = &examiner->entries;
 
     /* The reply must certainly accept the suspect append. That append must be of a later term, and
      * name another term for an entry which no other append can have replaced. */
@@ -747,66 +749,66 @@ static void judge_acceptance(struct raft_traffic_witness *witness)
     struct raft_traffic_finding finding = {
         .rule = RULE(PREV_ENTRY),
         .term = asked->term,
-        .lines = {entries->line, entries->suspect_line, quote(witness)}};
+        .lines = {entries->line, entries->suspect_line, quote(examiner)}};
 
     raft_text_format(finding.text, sizeof finding.text,
                      "n%u wrote entry %llu in term %llu, but accepts entries that follow one of "
                      "term %llu there",
-                     witness->record->node, (ull)entries->suspect, (ull)entries->term,
+                     examiner->record->node, (ull)entries->suspect, (ull)entries->term,
                      (ull)asked->append.prev_term);
 
-    report(witness, &finding);
+    report(examiner, &finding);
 }
 
-void raft_traffic_witness_take(struct raft_traffic_witness *witness,
-                               const struct raft_traffic_reading *reading,
-                               const struct raft_traffic_message *message,
-                               const struct raft_traffic_way *way, raft_time now)
+void raft_traffic_examiner_take(struct raft_traffic_examiner *examiner,
+                                const struct raft_traffic_reading *reading,
+                                const struct raft_traffic_message *message,
+                                const struct raft_traffic_way *way, raft_time now)
 {
     enum raft_message_type type = message->meaning.type;
-    bool is_sent = message->meaning.from == witness->record->node;
+    bool is_sent = message->meaning.from == examiner->record->node;
 
-    witness->reading = reading;
-    witness->message = message;
-    witness->way = way;
-    witness->line[0] = 0;
-    raft_traffic_note_guesses(&witness->guesses, reading, message);
+    examiner->reading = reading;
+    examiner->message = message;
+    examiner->way = way;
+    examiner->line[0] = 0;
+    raft_traffic_note_guesses(&examiner->guesses, reading, message);
 
-    if ((type == 0 && !is_sent) || raft_traffic_has_missed(witness->options.state)) {
-        forget_entries(witness);
+    if ((type == 0 && !is_sent) || raft_traffic_has_missed(examiner->options.state)) {
+        forget_entries(examiner);
     }
 
     if (type == RAFT_MESSAGE_VOTE || type == RAFT_MESSAGE_APPEND) {
-        look_for_groups(witness);
+        look_for_groups(examiner);
     }
 
     /* The verdict comes first, because it quotes the former promise. */
-    report_verdict(witness);
-    note_promise(witness);
+    report_verdict(examiner);
+    note_promise(examiner);
 
     if (type == RAFT_MESSAGE_VOTE && is_sent) {
-        note_campaign(witness);
+        note_campaign(examiner);
     } else if (type == RAFT_MESSAGE_VOTE_REPLY && !is_sent) {
-        note_answer(witness);
+        note_answer(examiner);
     } else if (type == RAFT_MESSAGE_APPEND_REPLY && is_sent) {
-        judge_acceptance(witness);
+        judge_acceptance(examiner);
     } else if (type == RAFT_MESSAGE_APPEND && is_sent) {
-        if (message->meaning.term > witness->led) {
-            claim_term(witness);
+        if (message->meaning.term > examiner->led) {
+            claim_term(examiner);
         }
 
-        note_sent_entries(witness);
-        note_commit(witness, true, now);
+        note_sent_entries(examiner);
+        note_commit(examiner, true, now);
     } else if (type == RAFT_MESSAGE_APPEND) {
-        note_received_entries(witness);
-        note_commit(witness, false, now);
+        note_received_entries(examiner);
+        note_commit(examiner, false, now);
     } else if (type == 0 && is_sent) {
-        doubt_ignored_append(witness, now);
+        doubt_ignored_append(examiner, now);
     }
 
-    note_term(witness);
-    if (witness->is_changed) {
-        share(witness);
+    note_term(examiner);
+    if (examiner->is_changed) {
+        share(examiner);
     }
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Turns the traffic of one process of a server into findings: broken rules of Raft, each with the
- * messages that prove it and with its cause. A "witness" sees each message after state.h, and keeps
- * the node's record (claims.h).
+ * messages that prove it and with its cause. An "examiner" sees each message after state.h, and
+ * keeps the node's record (claims.h).
  *
  * rules/rules.h judges the votes and terms of the node. Bytes may wait in a buffer, and several
  * connections have no order, so only those of its verdicts count that need no order. This file adds
@@ -10,8 +10,8 @@
  * committed entries. It also finds a former leader that accepts an append which does not fit its
  * own entries; the logs of other followers are not known.
  */
-#ifndef RAFT_TRAFFIC_WITNESS_H
-#define RAFT_TRAFFIC_WITNESS_H
+#ifndef RAFT_TRAFFIC_EXAMINER_H
+#define RAFT_TRAFFIC_EXAMINER_H
 
 #include "live/live.h"
 #include "traffic/claims.h"
@@ -38,7 +38,7 @@ struct raft_traffic_way {
         *greeting; /* of the first message of its connection, or nullptr */
 };
 
-struct raft_traffic_witness_options {
+struct raft_traffic_examiner_options {
     struct raft_traffic_record *record; /* as the former process has left it; borrowed */
     struct raft_traffic_state *state;   /* that has taken no message yet; borrowed */
     /* Gets a finding, whose texts are valid during the call. */
@@ -50,21 +50,21 @@ struct raft_traffic_witness_options {
     void *context;
 };
 
-struct raft_traffic_witness;
+struct raft_traffic_examiner;
 
-struct raft_traffic_witness *
-raft_traffic_witness_create(const struct raft_traffic_witness_options *options);
-void raft_traffic_witness_destroy(struct raft_traffic_witness **witness); /* nullptr is fine */
+struct raft_traffic_examiner *
+raft_traffic_examiner_create(const struct raft_traffic_examiner_options *options);
+void raft_traffic_examiner_destroy(struct raft_traffic_examiner **examiner); /* nullptr is fine */
 
 /* Says that not all nodes need be voters. A candidate's voters are then the nodes that it has
  * asked. */
-void raft_traffic_witness_doubt_voters(struct raft_traffic_witness *witness);
+void raft_traffic_examiner_doubt_voters(struct raft_traffic_examiner *examiner);
 
 /* Takes each result of raft_traffic_state_take(), also one that is no message of Raft. */
-void raft_traffic_witness_take(struct raft_traffic_witness *witness,
-                               const struct raft_traffic_reading *reading,
-                               const struct raft_traffic_message *message,
-                               const struct raft_traffic_way *way, raft_time now);
+void raft_traffic_examiner_take(struct raft_traffic_examiner *examiner,
+                                const struct raft_traffic_reading *reading,
+                                const struct raft_traffic_message *message,
+                                const struct raft_traffic_way *way, raft_time now);
 
 /* Returns why the traffic cannot show that this check holds; nullptr = it can. */
 const char *raft_traffic_explain_limit(enum raft_live_check check);

@@ -47,7 +47,7 @@ void raft_traffic_note_guesses(struct raft_traffic_guesses *guesses,
     }
 }
 
-/* Returns the fields on which a finding depends (witness.c). */
+/* Returns the fields on which a finding depends (examiner.c). */
 static uint32_t find_needed_fields(enum raft_program_rule rule)
 {
     if (rule == RAFT_PROGRAM_RULE_ONE_LEADER) {

@@ -83,7 +83,7 @@ static void pass_trace(void *context, enum raft_trace_code code, raft_id peer, u
 }
 
 /* Keeps only a verdict on votes or terms. The other rules need the order of the messages, which the
- * traffic of several connections does not show (witness.h). */
+ * traffic of several connections does not show (examiner.h). */
 static void keep_verdict(void *context, const struct raft_program_verdict *verdict,
                          const char *text)
 {

@@ -3,7 +3,7 @@
  * The state of one process of a server, as its messages show it. rules/facts.h derives role, term,
  * vote and leader, as for a program on stdin. But it gets no log. This file pairs replies with
  * requests, and adds pre-votes and the commit index. It tells the rules which votes may have been
- * missed or paired wrongly, so that their verdicts on votes and terms are certain (witness.h).
+ * missed or paired wrongly, so that their verdicts on votes and terms are certain (examiner.h).
  *
  * The facts assume that a node takes the term of a request that it accepts, and never goes back. If
  * the node itself says otherwise, and no late message explains it, its own word is shown.

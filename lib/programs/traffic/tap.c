@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides which values of a connection reach the state and the witness of a node. */
+/* Decides which values of a connection reach the state and the examiner of a node. */
 #include "traffic/tap.h"
 
 #include <stdlib.h>
@@ -43,7 +43,7 @@ static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic
     raft_time now = node->host->now(node->context);
     const struct raft_traffic_message message =
         raft_traffic_state_take(node->state, reading, route, now);
-    raft_traffic_witness_take(node->witness, reading, &message, &way, now);
+    raft_traffic_examiner_take(node->examiner, reading, &message, &way, now);
 
     /* Two leaders of one group also make messages alternate. Once that is proved, no second group
      * is suspected. */
@@ -144,7 +144,7 @@ void raft_traffic_tap_finish(struct raft_traffic_tap *tap)
 
 void raft_traffic_node_stop(struct raft_traffic_node *node)
 {
-    raft_traffic_witness_destroy(&node->witness);
+    raft_traffic_examiner_destroy(&node->examiner);
     raft_traffic_state_destroy(&node->state);
     *node = (struct raft_traffic_node){.life = node->life + 1};
 }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Passes the traffic of a node through its readers (flow.h) to its state and its witness, in real
+ * Passes the traffic of a node through its readers (flow.h) to its state and its examiner, in real
  * and in virtual time. A "tap" reads one connection or datagram at one of its two nodes, because a
  * node knows only what has reached it.
  */
 #ifndef RAFT_TRAFFIC_TAP_H
 #define RAFT_TRAFFIC_TAP_H
 
+#include "traffic/examiner.h"
 #include "traffic/protocol.h"
-#include "traffic/witness.h"
 
 struct raft_traffic_tap;
 
@@ -16,7 +16,7 @@ struct raft_traffic_host {
     raft_time (*now)(void *context);
     /* Returns whether this is the first Raft group that any node has named. Only that is read. */
     bool (*is_first_group)(void *context, const char *group);
-    /* Gets each value after the witness. The type of the message is 0 if it is none of Raft. */
+    /* Gets each value after the examiner. The type of the message is 0 if it is none of Raft. */
     void (*take)(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading,
                  const struct raft_traffic_message *message);
     /* Gets each value while the node has no state yet. nullptr if it has one from the start. */
@@ -27,7 +27,7 @@ struct raft_traffic_host {
     void (*take_error)(struct raft_traffic_tap *tap, const char *text);
 };
 
-/* The host sets the members up to `witness`. */
+/* The host sets the members up to `examiner`. */
 struct raft_traffic_node {
     const struct raft_traffic_host *host; /* nullptr = the node is down */
     void *context;
@@ -37,7 +37,7 @@ struct raft_traffic_node {
     const struct raft_proto *proto;         /* nullptr = none */
     struct raft_traffic_protocol *protocol; /* nullptr = it is not noted */
     struct raft_traffic_state *state;
-    struct raft_traffic_witness *witness;
+    struct raft_traffic_examiner *examiner;
     uint64_t life;      /* counts its stops */
     uint32_t lost_taps; /* the state is unknown while there are any */
 };
@@ -65,7 +65,7 @@ void raft_traffic_tap_feed(struct raft_traffic_tap *tap, bool is_sent, struct ra
 void raft_traffic_tap_take(void *context, const struct raft_traffic_value *value);
 void raft_traffic_tap_finish(struct raft_traffic_tap *tap);
 
-/* Destroys the state and the witness. The taps of this life read nothing more. */
+/* Destroys the state and the examiner. The taps of this life read nothing more. */
 void raft_traffic_node_stop(struct raft_traffic_node *node);
 /* Leaves the status unchanged while the state is unknown. */
 void raft_traffic_node_status(const struct raft_traffic_node *node, raft_time now,

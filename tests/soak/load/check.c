@@ -150,8 +150,8 @@ static int judge(const struct check *check)
     raft_history_check(check->history, 0, &report);
     printf("operations %" PRIu32 " unknown %" PRIu64 " topics %" PRIu32 " by_index %" PRIu32
            " delivered_twice %" PRIu32 "\n",
-           raft_history_count(check->history), check->unknown, report.objects, report.witnessed,
-           count_twice(check->history));
+           raft_history_count(check->history), check->unknown, report.objects,
+           report.in_given_order, count_twice(check->history));
     print_verdict(stdout, check->history, &report);
     return status[report.verdict];
 }

@@ -18,9 +18,11 @@ static inline void print_verdict(FILE *out, struct raft_history *history,
         [RAFT_HISTORY_ILLEGAL] = "not linearizable",
         [RAFT_HISTORY_UNDECIDED] = "undecided: the search met its bound",
     };
-    fprintf(out, "%s: %" PRIu32 " operations, %" PRIu32 " objects, %" PRIu32 " of them by witness",
+    fprintf(out,
+            "%s: %" PRIu32 " operations, %" PRIu32 " objects, %" PRIu32
+            " of them in the given order",
             words[report->verdict], raft_history_count(history), report->objects,
-            report->witnessed);
+            report->in_given_order);
     if (report->verdict == RAFT_HISTORY_LINEARIZABLE) {
         fputc('\n', out);
         return;

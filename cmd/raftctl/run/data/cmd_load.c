@@ -11,7 +11,7 @@
 #include "children/exit_watcher.h"
 #include "data/ask.h"
 #include "data/down_watcher.h"
-#include "data/witness.h"
+#include "data/timekeeper.h"
 #include "data/workload.h"
 #include "shm/run.h"
 
@@ -74,7 +74,7 @@ struct load_tally {
 static volatile sig_atomic_t caught_signal;
 static struct raft_client *_Atomic writing_client;
 static struct down_watcher *watcher;
-static struct witness *witness;
+static struct timekeeper *timekeeper;
 static raft_id rescuer; /* the node that has acknowledged a copy of the last write; 0 = none */
 static uint64_t written_restore = UINT64_MAX; /* raft_shm_restored() at the last successful write */
 static struct raft_span own_command;          /* see struct workload */
@@ -136,13 +136,13 @@ static void write_entry(struct call *call, const struct asking *asking, uint64_t
     }
 
     uint64_t begun = workload_now_us();
-    witness_begin_write(witness, asking->client, number);
+    timekeeper_begin_write(timekeeper, asking->client, number);
     workload_send(&workload, has_written ? number : 1, buffer, sizeof buffer, &answer);
-    rescuer = witness_end_write(witness);
+    rescuer = timekeeper_end_write(timekeeper);
     uint64_t duration_us = workload_now_us() - begun;
 
     if (answer.outcome == RAFT_CLIENT_OK) {
-        witness_note_ack(witness, duration_us);
+        timekeeper_note_ack(timekeeper, duration_us);
     } else if (rescuer != 0) {
         answer.outcome = RAFT_CLIENT_OK;
     }
@@ -311,11 +311,11 @@ static int run_load(struct call *call)
 
     /* What one node refuses is no outage. */
     if (asking.target.only == 0) {
-        witness = witness_start(call, choose_key(call), find_period_us(call));
+        timekeeper = timekeeper_start(call, choose_key(call), find_period_us(call));
     }
 
     const struct load_tally sum = write_entries(call, &asking);
-    witness_stop(&witness);
+    timekeeper_stop(&timekeeper);
     if (down_watcher_is_down(watcher)) {
         say(call, "cluster %s is down", call->paths.name);
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The first thread of the pool reports, and the others write. Times are in cluster time, so no
  * write becomes overdue in a freeze. */
-#include "data/witness.h"
+#include "data/timekeeper.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -28,7 +28,7 @@ enum {
     PAUSE_MS = 20
 };
 
-struct witness {
+struct timekeeper {
     struct client_pool pool;
     char key[24];
     uint64_t pause_us;
@@ -44,24 +44,24 @@ struct witness {
 };
 
 /* A report that is lost lets the lease expire, which is no more than the truth. */
-static void report(struct witness *witness)
+static void report(struct timekeeper *timekeeper)
 {
     struct raft_json *request = raft_json_object();
     raft_json_add_string(request, "verb", "client");
     raft_json_add_string(request, "op", "report");
-    raft_json_add_count(request, "run", raft_shm_run(witness->pool.call->shm));
-    raft_json_add_count(request, "pause_us", witness->pause_us);
+    raft_json_add_count(request, "run", raft_shm_run(timekeeper->pool.call->shm));
+    raft_json_add_count(request, "pause_us", timekeeper->pause_us);
 
-    raft_lock(&witness->lock);
-    raft_json_add_count(request, "first_us", witness->first);
-    raft_json_add_count(request, "last_us", witness->last);
-    witness->first = 0;
-    raft_unlock(&witness->lock);
+    raft_lock(&timekeeper->lock);
+    raft_json_add_count(request, "first_us", timekeeper->first);
+    raft_json_add_count(request, "last_us", timekeeper->last);
+    timekeeper->first = 0;
+    raft_unlock(&timekeeper->lock);
 
     char path[PATH_MAX];
     char message[256];
     struct raft_json *answer = nullptr;
-    raft_paths_control(&witness->pool.call->paths, path, sizeof path);
+    raft_paths_control(&timekeeper->pool.call->paths, path, sizeof path);
     enum raft_error error =
         raft_control_request(path, request, ANSWER_MS, &answer, message, sizeof message);
     (void)error;
@@ -70,29 +70,29 @@ static void report(struct witness *witness)
     raft_json_free(&request);
 }
 
-void witness_note_ack(struct witness *witness, uint64_t took_us)
+void timekeeper_note_ack(struct timekeeper *timekeeper, uint64_t took_us)
 {
-    if (witness == nullptr) {
+    if (timekeeper == nullptr) {
         return;
     }
 
-    raft_lock(&witness->lock);
-    witness->last = raft_shm_now(witness->pool.call->shm);
-    witness->due = witness->last + witness->pause_us;
-    witness->took_us = took_us;
-    if (witness->first == 0) {
-        witness->first = witness->last;
+    raft_lock(&timekeeper->lock);
+    timekeeper->last = raft_shm_now(timekeeper->pool.call->shm);
+    timekeeper->due = timekeeper->last + timekeeper->pause_us;
+    timekeeper->took_us = took_us;
+    if (timekeeper->first == 0) {
+        timekeeper->first = timekeeper->last;
     }
-    raft_unlock(&witness->lock);
+    raft_unlock(&timekeeper->lock);
 }
 
 /* Returns the next node that is up, including one that has joined since the start; 0 = none. */
-static raft_id take_node(struct witness *witness)
+static raft_id take_node(struct timekeeper *timekeeper)
 {
     struct raft_shm_service service;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
-        uint32_t slot = witness->next_slot++ % RAFT_NODES_MAX;
-        if (raft_shm_service_read(witness->pool.call->shm, slot, &service) && service.id != 0 &&
+        uint32_t slot = timekeeper->next_slot++ % RAFT_NODES_MAX;
+        if (raft_shm_service_read(timekeeper->pool.call->shm, slot, &service) && service.id != 0 &&
             service.process == RAFT_SHM_PROCESS_UP) {
             return service.id;
         }
@@ -100,16 +100,16 @@ static raft_id take_node(struct witness *witness)
     return 0;
 }
 
-static void write_if_overdue(struct witness *witness, struct raft_client *client)
+static void write_if_overdue(struct timekeeper *timekeeper, struct raft_client *client)
 {
-    const struct raft_shm *shm = witness->pool.call->shm;
-    raft_lock(&witness->lock);
-    bool is_overdue = raft_shm_now(shm) >= witness->due + OVERDUE_US;
-    uint64_t value = witness->value;
-    uint32_t timeout_ms = (uint32_t)MIN(PATIENCE_MS + 2 * witness->took_us / 1000, ANSWER_MS);
-    raft_unlock(&witness->lock);
+    const struct raft_shm *shm = timekeeper->pool.call->shm;
+    raft_lock(&timekeeper->lock);
+    bool is_overdue = raft_shm_now(shm) >= timekeeper->due + OVERDUE_US;
+    uint64_t value = timekeeper->value;
+    uint32_t timeout_ms = (uint32_t)MIN(PATIENCE_MS + 2 * timekeeper->took_us / 1000, ANSWER_MS);
+    raft_unlock(&timekeeper->lock);
 
-    raft_id node = is_overdue && !raft_shm_is_frozen(shm) ? take_node(witness) : 0;
+    raft_id node = is_overdue && !raft_shm_is_frozen(shm) ? take_node(timekeeper) : 0;
     if (node == 0) {
         return;
     }
@@ -118,7 +118,7 @@ static void write_if_overdue(struct witness *witness, struct raft_client *client
     char command[1100];
     raft_text_format(text, sizeof text, "%" PRIu64, value);
     const struct workload put = {.app = "kv",
-                                 .name = witness->key,
+                                 .name = timekeeper->key,
                                  .value = ask_span(text),
                                  .client = client,
                                  .target = {.only = node, .timeout_ms = timeout_ms}};
@@ -130,35 +130,35 @@ static void write_if_overdue(struct witness *witness, struct raft_client *client
         return;
     }
 
-    witness_note_ack(witness, workload_now_us() - begun_us);
-    raft_lock(&witness->lock);
-    if (witness->client != nullptr && witness->value == value) {
-        witness->acked_by = node;
-        raft_client_abort(witness->client);
+    timekeeper_note_ack(timekeeper, workload_now_us() - begun_us);
+    raft_lock(&timekeeper->lock);
+    if (timekeeper->client != nullptr && timekeeper->value == value) {
+        timekeeper->acked_by = node;
+        raft_client_abort(timekeeper->client);
     }
-    raft_unlock(&witness->lock);
+    raft_unlock(&timekeeper->lock);
 }
 
 static void run_thread(struct client_thread *thread)
 {
-    struct witness *witness = thread->pool->context;
+    struct timekeeper *timekeeper = thread->pool->context;
     bool has_told_ack = false;
 
     for (uint32_t turn = 1; !thread->pool->is_over; turn++) {
         (void)poll(nullptr, 0, PAUSE_MS); /* A short pause does no harm. */
 
         /* The first acknowledgement is urgent, because no bound is known until it is reported. */
-        bool has_ack = witness->last != 0;
+        bool has_ack = timekeeper->last != 0;
         if (thread->number != 0) {
-            write_if_overdue(witness, thread->client);
+            write_if_overdue(timekeeper, thread->client);
         } else if (turn % (REPORT_MS / PAUSE_MS) == 0 || has_ack != has_told_ack) {
-            report(witness);
+            report(timekeeper);
             has_told_ack = has_ack;
         }
     }
 }
 
-static bool can_witness(const struct call *call)
+static bool can_timekeeper(const struct call *call)
 {
     static struct raft_recipe recipe; /* large */
     static struct raft_spec spec;
@@ -172,69 +172,70 @@ static bool can_witness(const struct call *call)
     return recipe.put.source != RAFT_RECIPE_NONE && recipe.put.source != RAFT_RECIPE_COMMAND;
 }
 
-struct witness *witness_start(struct call *call, const char *key, uint64_t pause_us)
+struct timekeeper *timekeeper_start(struct call *call, const char *key, uint64_t pause_us)
 {
-    if (!can_witness(call)) {
+    if (!can_timekeeper(call)) {
         return nullptr;
     }
 
-    struct witness *witness = raft_calloc(1, sizeof *witness);
-    raft_text_format(witness->key, sizeof witness->key, "%s", key);
-    witness->pause_us = pause_us;
-    witness->due = raft_shm_now(call->shm);
-    (void)pthread_mutex_init(&witness->lock, nullptr); /* Valid: cannot fail. */
+    struct timekeeper *timekeeper = raft_calloc(1, sizeof *timekeeper);
+    raft_text_format(timekeeper->key, sizeof timekeeper->key, "%s", key);
+    timekeeper->pause_us = pause_us;
+    timekeeper->due = raft_shm_now(call->shm);
+    (void)pthread_mutex_init(&timekeeper->lock, nullptr); /* Valid: cannot fail. */
 
     uint32_t count = 1 + call->view->nodes_count;
-    client_pool_open(call, &witness->pool, count, witness);
-    report(witness);
-    client_pool_start(&witness->pool, count, run_thread);
-    return witness;
+    client_pool_open(call, &timekeeper->pool, count, timekeeper);
+    report(timekeeper);
+    client_pool_start(&timekeeper->pool, count, run_thread);
+    return timekeeper;
 }
 
-struct witness *witness_start_for_keys(struct call *call)
+struct timekeeper *timekeeper_start_for_keys(struct call *call)
 {
-    if (!can_witness(call)) {
+    if (!can_timekeeper(call)) {
         return nullptr;
     }
 
     char key[24];
     raft_text_format(key, sizeof key, "%" PRIu64, client_keys_take(call, 1));
-    return witness_start(call, key, KEYS_PAUSE_US);
+    return timekeeper_start(call, key, KEYS_PAUSE_US);
 }
 
-void witness_stop(struct witness **witness)
+void timekeeper_stop(struct timekeeper **timekeeper)
 {
-    if (*witness == nullptr) {
+    if (*timekeeper == nullptr) {
         return;
     }
 
-    client_pool_close(&(*witness)->pool);
-    report(*witness);
-    (void)pthread_mutex_destroy(&(*witness)->lock); /* No thread is left. */
-    free(*witness);
-    *witness = nullptr;
+    client_pool_close(&(*timekeeper)->pool);
+    report(*timekeeper);
+    (void)pthread_mutex_destroy(&(*timekeeper)->lock); /* No thread is left. */
+    free(*timekeeper);
+    *timekeeper = nullptr;
 }
 
-void witness_begin_write(struct witness *witness, struct raft_client *client, uint64_t value)
+void timekeeper_begin_write(struct timekeeper *timekeeper, struct raft_client *client,
+                            uint64_t value)
 {
-    if (witness != nullptr) {
-        raft_lock(&witness->lock);
-        witness->client = client;
-        witness->value = value;
-        witness->acked_by = 0;
-        raft_unlock(&witness->lock);
+    if (timekeeper != nullptr) {
+        raft_lock(&timekeeper->lock);
+        timekeeper->client = client;
+        timekeeper->value = value;
+        timekeeper->acked_by = 0;
+        raft_unlock(&timekeeper->lock);
     }
 }
 
-raft_id witness_end_write(struct witness *witness)
+raft_id timekeeper_end_write(struct timekeeper *timekeeper)
 {
-    if (witness == nullptr) {
+    if (timekeeper == nullptr) {
         return 0;
     }
 
-    raft_lock(&witness->lock);
-    raft_id node = witness->acked_by;
-    witness->client = nullptr;
-    raft_unlock(&witness->lock);
+    raft_lock(&timekeeper->lock);
+    raft_id node = timekeeper->acked_by;
+    timekeeper->client = nullptr;
+    raft_unlock(&timekeeper->lock);
     return node;
 }

@@ -74,7 +74,7 @@ struct raft_node_founding {
     bool has_seen_commit;    /* a peer has committed entries, so the node listens for ever */
     raft_time due;           /* when to query the other nodes next */
     raft_time awaits_until;  /* it also waits for silent nodes until then */
-    raft_id witness;         /* the last node that has shown entries; 0 = none */
+    raft_id claimant;        /* the last node that has shown entries; 0 = none */
     raft_id foreign_node;    /* the last one of another founding; 0 = none */
     raft_time foreign_heard_at;
     bool was_allowed;  /* founding was allowed at the last query */

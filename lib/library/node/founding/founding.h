@@ -7,7 +7,8 @@
  *
  * An empty founder cannot know whether the cluster is new or its own data is lost. So:
  * 1. It "listens": for some time it queries the known nodes, and takes no part in elections.
- * 2. A node that shows entries (a "witness") restarts that time. Committed entries make it endless.
+ * 2. A node that shows entries (a "claimant") restarts that time. Committed entries make it
+ * endless.
  * 3. Enough founders must report that they are empty: a majority, or with RAFT_FOUNDING_ALL all
  *    known nodes. With a bare majority it waits once more for the rest
  * (raft_founding_extend_listening()).

@@ -58,7 +58,7 @@ static enum raft_extent find_extent(const struct raft_packet *packet)
     return message->type == RAFT_MESSAGE_SNAPSHOT ? RAFT_EXTENT_COMMITTED : RAFT_EXTENT_NONE;
 }
 
-/* Steps 2 and 3 on an empty node: notes whether the peer is empty or a witness. The entries of
+/* Steps 2 and 3 on an empty node: notes whether the peer is empty or a claimant. The entries of
  * options.founder do not count: they are the backup of a restore. */
 static void note_packet_when_empty(struct raft_native *node, struct raft_peer_info *peer_info,
                                    const struct raft_packet *packet, bool is_answer)
@@ -80,7 +80,7 @@ static void note_packet_when_empty(struct raft_native *node, struct raft_peer_in
         }
     } else if (packet->from != node->options.founder) {
         peer_info->is_empty = false;
-        founding->witness = packet->from;
+        founding->claimant = packet->from;
         founding->listens_until = node->now + raft_founding_listen_time(node);
         if (extent == RAFT_EXTENT_COMMITTED) {
             founding->has_seen_commit = true;
@@ -105,7 +105,7 @@ static bool answers_query(const struct raft_native *node, const struct raft_pack
            packet->state.known == node->options.incarnation;
 }
 
-/* Notes a witness of this node's own founding, and which peers wait for a restore. */
+/* Notes a claimant of this node's own founding, and which peers wait for a restore. */
 static void note_packet_with_entries(struct raft_native *node, struct raft_peer_info *peer_info,
                                      const struct raft_packet *packet)
 {
@@ -113,7 +113,7 @@ static void note_packet_with_entries(struct raft_native *node, struct raft_peer_
     bool peer_has_entries =
         is_state ? packet->state.extent != RAFT_EXTENT_NONE : is_from_leader(packet);
     if (peer_has_entries && packet->stamp.founding == node->folders.voter_folders.founding) {
-        node->founding.witness = packet->from;
+        node->founding.claimant = packet->from;
     }
 
     if (is_state) {

@@ -21,7 +21,7 @@ static bool may_restore(const struct raft_native *node)
     }
 
     /* Another node has entries, or such a node may still answer. */
-    if (node->founding.witness != 0 || raft_node_founding_listens(node)) {
+    if (node->founding.claimant != 0 || raft_node_founding_listens(node)) {
         return false;
     }
 

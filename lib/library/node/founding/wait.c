@@ -50,7 +50,7 @@ static bool has_seen_entries(const struct raft_native *node)
         return true;
     }
 
-    return founding->witness != 0 && node->now < founding->listens_until;
+    return founding->claimant != 0 && node->now < founding->listens_until;
 }
 
 /* Returns why this node, if it is an empty founder, may not found the cluster yet. */

@@ -2,7 +2,7 @@
  *
  * Connects the frames of servers with the taps of their nodes (traffic/tap.h).
  *
- * If probes supply the roles, the traffic only adds what its witness proves. The checks do not
+ * If probes supply the roles, the traffic only adds what its examiner proves. The checks do not
  * observe its messages then, so that none of them mixes the two sources. Its notices are left out
  * too.
  */
@@ -278,7 +278,8 @@ void raft_guest_traffic_tap(struct raft_carrier_host *host)
     host->close_tap = close_tap;
 }
 
-/* -- the witness ------------------------------------------------------------------------------- */
+/* -- the examiner -------------------------------------------------------------------------------
+ */
 
 static void take_finding(void *context, const struct raft_traffic_finding *finding)
 {
@@ -352,14 +353,14 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
                                                .state = raft_traffic_state_create(&facts),
                                                .life = host->traffic.life};
 
-    const struct raft_traffic_witness_options options = {.record = &host->record,
-                                                         .state = host->traffic.state,
-                                                         .find = take_finding,
-                                                         .share = share_record,
-                                                         .read = read_record,
-                                                         .context = node};
-    host->traffic.witness = raft_traffic_witness_create(&options);
+    const struct raft_traffic_examiner_options options = {.record = &host->record,
+                                                          .state = host->traffic.state,
+                                                          .find = take_finding,
+                                                          .share = share_record,
+                                                          .read = read_record,
+                                                          .context = node};
+    host->traffic.examiner = raft_traffic_examiner_create(&options);
     if (!is_source(node)) {
-        raft_traffic_witness_doubt_voters(host->traffic.witness);
+        raft_traffic_examiner_doubt_voters(host->traffic.examiner);
     }
 }

@@ -85,7 +85,7 @@ static void a_stopped_client_causes_no_wait(void **)
     expect_news(RAFT_SHM_WRITERS_STOP, RAFT_WRITERS_LEASE_MS * 1000);
 }
 
-static void a_client_of_an_earlier_run_is_no_witness(void **)
+static void a_client_of_an_earlier_run_is_no_timekeeper(void **)
 {
     uint64_t seq = raft_shm_seq(supervisor.shm);
     for (int i = 0; i < 2; i++) {
@@ -101,7 +101,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(writes_wait_from_when_one_was_due_until_any_client_succeeds),
         TEST(a_stopped_client_causes_no_wait),
-        TEST(a_client_of_an_earlier_run_is_no_witness),
+        TEST(a_client_of_an_earlier_run_is_no_timekeeper),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -156,14 +156,14 @@ static void the_given_order_and_the_search_agree(void **state)
     uint32_t count = make_served(operations, 2000, 7);
     assert_int_equal(judge(&raft_history_register, operations, count, &report),
                      RAFT_HISTORY_LINEARIZABLE);
-    assert_int_equal(report.witnessed, 1);
+    assert_int_equal(report.in_given_order, 1);
     assert_int_equal(report.states, 0);
     for (uint32_t i = 0; i < count; i++) {
         operations[i].order = 0;
     }
     assert_int_equal(judge(&raft_history_register, operations, count, &report),
                      RAFT_HISTORY_LINEARIZABLE);
-    assert_int_equal(report.witnessed, 0);
+    assert_int_equal(report.in_given_order, 0);
     assert_true(report.states >= count / 2);
 }
 
@@ -177,7 +177,7 @@ static void a_wrong_order_is_no_error_but_a_lost_write_is(void **state)
     operations[500].order = 3000;
     assert_int_equal(judge(&raft_history_register, operations, count, &report),
                      RAFT_HISTORY_LINEARIZABLE);
-    assert_int_equal(report.witnessed, 0);
+    assert_int_equal(report.in_given_order, 0);
     operations[500].order = 501;
     uint32_t late = 1500;
     while (operations[late].action != RAFT_HISTORY_GET) {
@@ -233,7 +233,7 @@ static void a_conflict_is_printed(void **state)
     assert_int_equal(report.verdict, RAFT_HISTORY_ILLEGAL);
     assert_int_equal(report.object, 3);
     assert_int_equal(report.objects, 1);
-    assert_int_equal(report.witnessed, 0);
+    assert_int_equal(report.in_given_order, 0);
     assert_int_equal(report.conflict_count, 1);
     raft_history_text(raft_history_at(history, report.conflict[0]), text, sizeof text);
     assert_string_equal(text, "client 2: cas 7 by 8 -> found 9 [3, 4]");
@@ -300,13 +300,13 @@ static void a_given_order_must_respect_time(void **state)
         operations[1].order = order;
         operations[1].call = 5;
         assert_int_equal(judge(model, operations, 2, &report), RAFT_HISTORY_LINEARIZABLE);
-        assert_int_equal(report.witnessed, order == 1);
+        assert_int_equal(report.in_given_order, order == 1);
         operations[1].call = 6;
         assert_int_equal(judge(model, operations, 2, &report), RAFT_HISTORY_ILLEGAL);
     }
     operations[1] = operations[0]; /* Two changes cannot have one place. */
     assert_int_equal(judge(model, operations, 2, &report), RAFT_HISTORY_LINEARIZABLE);
-    assert_int_equal(report.witnessed, 0);
+    assert_int_equal(report.in_given_order, 0);
 }
 
 static void each_outcome_has_its_text(void **state)

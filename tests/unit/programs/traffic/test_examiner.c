@@ -15,8 +15,8 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "rules/causes.h"
+#include "traffic/examiner.h"
 #include "traffic/note.h"
-#include "traffic/witness.h"
 
 enum { NODES = 3 };
 
@@ -39,7 +39,7 @@ enum { NODES = 3 };
 static struct node {
     struct raft_traffic_record record;
     struct raft_traffic_state *state;
-    struct raft_traffic_witness *witness;
+    struct raft_traffic_examiner *examiner;
     struct raft_json *shared;
 } nodes[NODES];
 
@@ -79,7 +79,7 @@ static bool read_other(void *context, uint32_t slot, struct raft_traffic_record 
 
 static void stop_node(struct node *node)
 {
-    raft_traffic_witness_destroy(&node->witness);
+    raft_traffic_examiner_destroy(&node->examiner);
     raft_traffic_state_destroy(&node->state);
 }
 
@@ -91,7 +91,7 @@ static void start(struct node *node)
     node->record.node = id;
     node->state = raft_traffic_state_create(&(struct raft_facts_options){
         .self = id, .config = {.count = NODES, .members = {{1, 1}, {2, 1}, {3, 1}}}});
-    node->witness = raft_traffic_witness_create(&(struct raft_traffic_witness_options){
+    node->examiner = raft_traffic_examiner_create(&(struct raft_traffic_examiner_options){
         &node->record, node->state, note_finding, share, read_other, node});
 }
 
@@ -116,8 +116,8 @@ static void pass(struct raft_traffic_route route, char way, const char *text)
         const struct node *node = &nodes[ends[i] - 1];
         const struct raft_traffic_message message =
             raft_traffic_state_take(node->state, &reading, route, now);
-        raft_traffic_witness_take(node->witness, &reading, &message,
-                                  &(struct raft_traffic_way){.port_kind = 1}, now);
+        raft_traffic_examiner_take(node->examiner, &reading, &message,
+                                   &(struct raft_traffic_way){.port_kind = 1}, now);
     }
     raft_json_free(&value.body);
 }
@@ -139,7 +139,7 @@ static void play(const char *steps)
         } else if (strcmp(step + 1, " misses") == 0) {
             raft_traffic_miss(node->state);
         } else if (strcmp(step + 1, " shrinks") == 0) {
-            raft_traffic_witness_doubt_voters(node->witness);
+            raft_traffic_examiner_doubt_voters(node->examiner);
         } else {
             pass((struct raft_traffic_route){(raft_id)(step[0] - '0'), (raft_id)(step[2] - '0'),
                                              now},

@@ -17,7 +17,7 @@
 #include "checkout.h"
 #include "gate/gate.h"
 #include "raft/known.h"
-#include "traffic/witness.h"
+#include "traffic/examiner.h"
 
 #define COUNT(list)  (sizeof list / sizeof list[0])
 #define SPAN(text)   {text, sizeof text - 1}
@@ -33,7 +33,7 @@ static struct {
     struct raft_traffic_connection *connection;
     struct raft_traffic_state *states[2];
     struct raft_traffic_record record; /* of n1 */
-    struct raft_traffic_witness *witness;
+    struct raft_traffic_examiner *examiner;
     bool may_hide_commit; /* the last append */
     bool omits_zeros;     /* for call() */
     raft_time now;
@@ -79,8 +79,8 @@ static void take(void *context, const struct raft_traffic_value *value)
         seen.may_hide_commit = raft_traffic_may_hide(&reading, RAFT_PROGRAM_LEADER_COMMIT);
     }
     if (route.from == 1) {
-        raft_traffic_witness_take(seen.witness, &reading, &message,
-                                  &(struct raft_traffic_way){.port_kind = 1}, seen.now);
+        raft_traffic_examiner_take(seen.examiner, &reading, &message,
+                                   &(struct raft_traffic_way){.port_kind = 1}, seen.now);
     }
 }
 
@@ -104,7 +104,7 @@ static int end(void **state)
     }
     raft_traffic_state_destroy(&seen.states[0]);
     raft_traffic_state_destroy(&seen.states[1]);
-    raft_traffic_witness_destroy(&seen.witness);
+    raft_traffic_examiner_destroy(&seen.examiner);
     raft_proto_free(&seen.proto);
     memset(&seen, 0, sizeof seen);
     return 0;
@@ -126,7 +126,7 @@ static void begin(const char *fields, const char *proto)
             .observer = i == 0 ? &observer : nullptr});
     }
     seen.record.node = 1;
-    seen.witness = raft_traffic_witness_create(&(struct raft_traffic_witness_options){
+    seen.examiner = raft_traffic_examiner_create(&(struct raft_traffic_examiner_options){
         &seen.record, seen.states[0], ignore_finding, share_nothing, read_nothing, nullptr});
 }
 

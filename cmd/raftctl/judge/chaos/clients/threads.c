@@ -130,7 +130,7 @@ static void record_outcome(struct chaos_clients *clients, struct client_turn *tu
         note_read_time(clients, turn->took_ms);
     } else if (turn->is_done) {
         *writer = turn->node;
-        witness_note_ack(clients->witness, turn->took_ms * 1000);
+        timekeeper_note_ack(clients->timekeeper, turn->took_ms * 1000);
     } else if (turn->node == *writer && turn->request.expected != CHAOS_NO_VALUE) {
         *writer = 0;
     }
@@ -203,7 +203,7 @@ struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_t
 
     int failed = pthread_mutex_init(&created->lock, nullptr);
     ASSERT(failed == 0);
-    created->witness = witness_start_for_keys(call);
+    created->timekeeper = timekeeper_start_for_keys(call);
     client_pool_open(call, &created->pool, count, created);
     client_pool_start(&created->pool, count, run_client);
     return created;
@@ -212,12 +212,12 @@ struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_t
 void chaos_clients_pause(struct chaos_clients *clients)
 {
     pthread_mutex_lock(&clients->lock);
-    struct witness *witness = clients->witness;
-    clients->witness = nullptr;
+    struct timekeeper *timekeeper = clients->timekeeper;
+    clients->timekeeper = nullptr;
     clients->is_paused = true;
     pthread_mutex_unlock(&clients->lock);
 
-    witness_stop(&witness);
+    timekeeper_stop(&timekeeper);
 }
 
 void chaos_clients_stop(struct chaos_clients **clients)
@@ -227,7 +227,7 @@ void chaos_clients_stop(struct chaos_clients **clients)
         return;
     }
     client_pool_close(&ended->pool);
-    witness_stop(&ended->witness);
+    timekeeper_stop(&ended->timekeeper);
     chaos_answers_finish(&ended->answers);
     pthread_mutex_destroy(&ended->lock);
     free(ended);

@@ -8,7 +8,7 @@
 
 #include "chaos/clients/linearizable.h"
 #include "data/client_pool.h"
-#include "data/witness.h"
+#include "data/timekeeper.h"
 #include "spec/recipe.h"
 
 enum { CHAOS_READ_POWERS = 13 };
@@ -34,7 +34,7 @@ struct chaos_clients {
     char unclear[RAFT_HISTORY_CAS + 1][CLIENT_SAID_BYTES];
     uint64_t read_times[CHAOS_READ_POWERS]; /* answered gets; [i] took at most 2^i ms */
     struct chaos_answers answers;
-    struct witness *witness; /* nullptr = none */
+    struct timekeeper *timekeeper; /* nullptr = none */
 };
 
 /* Starts the threads for these nodes. An error is fatal. recipe may be nullptr. */

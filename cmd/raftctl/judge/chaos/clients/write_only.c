@@ -71,7 +71,7 @@ static void write_keys(struct client_thread *thread)
         client_request_send(APP_KV, thread->client, &put.facts, &target, &answer);
         if (client_request_read(&put, &answer)) {
             note_write(puts, &put);
-            witness_note_ack(puts->witness, (raft_clock_ms() - sent_ms) * 1000);
+            timekeeper_note_ack(puts->timekeeper, (raft_clock_ms() - sent_ms) * 1000);
         }
 
         pause_after_write(puts);
@@ -85,9 +85,9 @@ void chaos_puts_start(struct call *call, const struct raft_target *nodes, struct
     puts->begin_ms = raft_clock_ms();
     pthread_mutex_init(&puts->lock, nullptr);
 
-    /* During a stall, the puts of a witness could let a list outgrow one response. */
+    /* During a stall, the puts of a timekeeper could let a list outgrow one response. */
     if (!puts->is_listed) {
-        puts->witness = witness_start_for_keys(call);
+        puts->timekeeper = timekeeper_start_for_keys(call);
     }
 
     client_pool_open(call, &puts->pool, nodes->count, puts);
@@ -136,7 +136,7 @@ void chaos_puts_start_own(struct call *call, struct chaos_puts *puts)
 void chaos_puts_pause(struct chaos_puts *puts)
 {
     client_pool_stop(&puts->pool);
-    witness_stop(&puts->witness);
+    timekeeper_stop(&puts->timekeeper);
 }
 
 void chaos_puts_stop(struct chaos_puts *puts)

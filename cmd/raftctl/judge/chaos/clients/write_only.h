@@ -8,7 +8,7 @@
 #define RAFTCTL_CHAOS_CLIENTS_WRITE_ONLY_H
 
 #include "data/client_pool.h"
-#include "data/witness.h"
+#include "data/timekeeper.h"
 #include "history/acked.h"
 
 /* Begins as zeros. */
@@ -18,7 +18,7 @@ struct chaos_puts {
     char own_command[RAFT_SPEC_WRITE_BYTES]; /* for an embedded app; "" = new keys are put */
     struct client_pool pool;
     _Atomic uint64_t acked;
-    struct witness *witness;   /* nullptr = none */
+    struct timekeeper *timekeeper; /* nullptr = none */
     bool is_listed;            /* set before the start: the writes will be looked up in a list */
     uint64_t begin_ms;         /* raft_clock_ms() of the start */
     pthread_mutex_t lock;      /* of `nodes` and `written`, while the threads run */

@@ -31,7 +31,7 @@ static bool read_position(const struct chaos *chaos, const struct raft_view_node
         return true;
     }
 
-    /* A node whose role cannot be read may be a witness, or may answer in an unknown form. */
+    /* A node whose role cannot be read may be an arbiter, or may answer in an unknown form. */
     uint32_t fields = RAFT_KNOWN_ROLE;
     if (chaos->kind != RAFT_KIND_SERVER) {
         fields |= RAFT_KNOWN_SUBSTATE;
