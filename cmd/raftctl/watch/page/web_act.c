@@ -15,7 +15,7 @@
 #include "page/web.h"
 #include "time/parked.h"
 
-enum { WORDS_MAX = 11 };   /* of a command line */
+enum { WORDS_MAX = 11 };    /* of a command line */
 enum { EXPIRY_MS = 10000 }; /* of a request, from the click */
 
 /* The words of the page, the commands that do the same, and what follows each command. */
