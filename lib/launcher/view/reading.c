@@ -508,6 +508,8 @@ raft_time raft_reading_waking_time(const struct raft_reading *reading, raft_time
 static void take_node_event(struct raft_reading *reading, struct raft_reading_node *node,
                             const struct raft_shm_event *event)
 {
+    raft_reading_apply_trigger(&node->state, event);
+
     switch (event->type) {
     case RAFT_SHM_EVENT_ROLE:
         take_role(node, event);
@@ -556,6 +558,7 @@ static void take_restore(struct raft_reading *reading, const struct raft_shm_eve
 {
     reading->members = raft_shm_members_of(event);
     reading->term = 0;
+    reading->restored = event->seq;
 
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
         struct raft_reading_node *node = &reading->nodes[i];

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the events of a run say about each node: its process, role, term and vote, the members, and
- * the cut links. This is the only place that decides them from events, and the only one that says
- * what a split vote is.
+ * What the events of a run say about each node: its process, role, term and vote, why it campaigns,
+ * the members, and the cut links. This is the only place that decides them from events, and the
+ * only one that says what a split vote is.
  *
  * After each event, every node has its `state` and the one `before`. The timeline, the failovers,
  * the elections and the conditions of `wait` collect these changes.
@@ -27,6 +27,21 @@ enum raft_reading_role {
 /* A candidate counts as asking for pre-votes unless its substate is VOTING. */
 enum raft_reading_role raft_reading_role_of(uint64_t role, uint64_t substate);
 
+/* Why a node asks for votes or pre-votes. */
+struct raft_trigger {
+    enum raft_trigger_kind {
+        RAFT_TRIGGER_UNSEEN,
+        RAFT_TRIGGER_COMMAND,
+        RAFT_TRIGGER_TIMEOUT,
+        RAFT_TRIGGER_TRANSFER,
+        RAFT_TRIGGER_PORT_CLOSED
+    } kind;
+    raft_id leader;      /* the leader that handed over, or whose port was closed */
+    uint64_t silence_ms; /* since it had heard a leader; 0 = it never had */
+    raft_id next;        /* the node whose timeout would have ended next; 0 = unknown */
+    uint64_t next_ms;    /* the time that `next` had left */
+};
+
 struct raft_reading_state {
     enum raft_shm_process process; /* NONE = not known, so it may run; BACKOFF is DOWN */
     enum raft_reading_role role;   /* a pause keeps it; UNKNOWN while the node is down */
@@ -40,6 +55,8 @@ struct raft_reading_state {
     bool is_replaced;    /* a leader, but another one has a better claim */
     bool lacks_majority; /* a leader, and an event has said that no majority follows it */
     bool is_unsure;      /* a leader, and an event has said that this is not known */
+    struct raft_trigger trigger; /* of its next request; after that, `before` has it */
+    raft_time commanded_until;   /* an earlier timeout is the effect of `campaign` */
 };
 
 struct raft_reading_node {
@@ -63,6 +80,7 @@ struct raft_reading {
     raft_term term;             /* of the newest leader */
     struct raft_config members; /* as the supervisor has shown them; count 0 = it has not */
     struct raft_cuts cuts;
+    uint64_t restored; /* the seq of the last restore, after which terms repeat; 0 = none */
     struct {
         uint64_t total_us; /* in cluster time */
         uint64_t last_id;

@@ -4,6 +4,9 @@
 
 #include "raft/effect.h"
 
+/* `campaign` only ends the timer, so its effect arrives as an ordinary timeout within this time. */
+constexpr raft_time CAMPAIGN_US = 1000000;
+
 static void set_vote(struct raft_reading_state *state, raft_id candidate, raft_term term)
 {
     state->term = term;
@@ -50,6 +53,42 @@ bool raft_reading_apply_act(struct raft_reading_state *state, const struct raft_
         return true;
     default:
         return false;
+    }
+}
+
+void raft_reading_apply_trigger(struct raft_reading_state *state,
+                                const struct raft_shm_event *event)
+{
+    if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
+        state->commanded_until = event->time + CAMPAIGN_US;
+    }
+    if (event->type != RAFT_SHM_EVENT_TRACE) {
+        return;
+    }
+
+    raft_id peer = (raft_id)event->trace.peer;
+    switch (event->trace.code) {
+    case RAFT_TRACE_TIMEOUT:
+        state->trigger = (struct raft_trigger){.kind = event->time < state->commanded_until
+                                                           ? RAFT_TRIGGER_COMMAND
+                                                           : RAFT_TRIGGER_TIMEOUT,
+                                               .silence_ms = event->trace.silence_ms,
+                                               .next = peer,
+                                               .next_ms = event->trace.peer_left_ms};
+        state->commanded_until = 0;
+        break;
+    case RAFT_TRACE_EARLY_ELECTION:
+        state->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_PORT_CLOSED, .leader = peer};
+        break;
+    case RAFT_TRACE_TRANSFER_ASKED:
+        state->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_TRANSFER, .leader = peer};
+        break;
+    case RAFT_TRACE_PRE_VOTE_STARTED:
+    case RAFT_TRACE_ELECTION_STARTED:
+        state->trigger = (struct raft_trigger){};
+        break;
+    default:
+        break;
     }
 }
 

@@ -4,7 +4,7 @@
  *
  * A node reports an act in a trace, and its new role in another event. The reading mostly waits for
  * that event, which dates the change. A report shows the role beside the act, so it applies these
- * rules to the state that it shows. They use only role, term, vote and vote_term.
+ * rules to the state that it shows.
  */
 #ifndef RAFT_VIEW_READING_ACTS_H
 #define RAFT_VIEW_READING_ACTS_H
@@ -14,6 +14,10 @@
 /* Applies a trace of a request for votes or pre-votes, a vote, or a win. Returns false, and changes
  * nothing, for any other trace and for a vote of an earlier term. */
 bool raft_reading_apply_act(struct raft_reading_state *state, const struct raft_shm_event *event);
+
+/* Notes why the node will ask for votes next, or forgets that when it has asked. */
+void raft_reading_apply_trigger(struct raft_reading_state *state,
+                                const struct raft_shm_event *event);
 
 /* The node has seen this term. Returns false, and changes nothing, unless it is a higher one. */
 bool raft_reading_apply_term(struct raft_reading_state *state, raft_term term);

@@ -109,9 +109,7 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
         return;
     }
 
-    if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
-        raft_recording_info(recording, event->node)->commanded = recording->now;
-    } else if (event->data.change == RAFT_SHM_CHANGE_PROBED) {
+    if (event->data.change == RAFT_SHM_CHANGE_PROBED) {
         record_probed(recording, event->node);
     }
 
@@ -305,7 +303,8 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
     }
 
     /* After a timeout the trace of the request follows, and sets the role. */
-    if (role == RAFT_SCENE_CANDIDATE && info->timeout.cause != RAFT_FACT_UNSEEN) {
+    if (role == RAFT_SCENE_CANDIDATE &&
+        read_state(recording, event)->trigger.kind != RAFT_TRIGGER_UNSEEN) {
         return;
     }
 

@@ -7,6 +7,7 @@
 
 #include "narrator/say.h"
 #include "recording/scene.h"
+#include "view/reading.h"
 
 /* The kinds of facts, with their names in JSON. All facts of one step have the same kind. The order
  * matters: some code tests for a range of kinds. */
@@ -55,16 +56,6 @@ enum raft_fact_process {
     RAFT_FACT_FOUND_DOWN
 };
 
-/* Why a node asks for votes. */
-enum raft_fact_cause {
-    RAFT_FACT_UNSEEN,
-    RAFT_FACT_TIMER,
-    RAFT_FACT_COMMAND,
-    RAFT_FACT_TRANSFER,
-    RAFT_FACT_PRE_VOTES,
-    RAFT_FACT_PORT_CLOSED
-};
-
 /* Faults of disks and clocks are told in the same steps as those of the network. */
 enum raft_fact_device {
     RAFT_FACT_LINKS,
@@ -78,6 +69,7 @@ struct raft_fact {
     enum raft_fact_kind kind;
     bool is_pre;            /* ASK, ANSWER: of a pre-vote */
     bool has_other_members; /* ASK: the node may use other members than the scene has */
+    bool follows_pre_vote;  /* ASK: its pre-vote has succeeded, and there is no other cause */
     bool is_unelected;      /* WON: it acts as the leader, but its election was not seen */
     bool is_recorded;       /* ANSWER that a node's info stores: false = it is held back */
     bool is_late;           /* in the first fact: the step may have been reported with a delay */
@@ -89,7 +81,7 @@ struct raft_fact {
         uint32_t way;           /* the variant of its kind */
         uint32_t process;       /* PROCESS: enum raft_fact_process */
         uint32_t device;        /* NETWORK: enum raft_fact_device */
-        uint32_t cause;         /* ASK: enum raft_fact_cause */
+        uint32_t cause;         /* ASK: enum raft_trigger_kind */
         uint32_t voted_for;     /* ANSWER, if it has voted already; 0 = not known */
         uint32_t logs;          /* other ANSWERs: enum raft_said_logs */
         uint32_t was_committed; /* DELETE: enum raft_scene_answer */

@@ -123,20 +123,20 @@ struct raft_recording_flight {
  * the nodes of the present scene. */
 struct raft_recording_info {
     raft_id id;
-    size_t input;             /* place of the last input that it got */
-    uint64_t timer;           /* when its election timer ends; 0 = none */
-    uint64_t timer_told;      /* the same, as the last step showed it */
-    struct raft_fact timeout; /* why it will ask for votes next */
-    struct raft_fact answer;  /* its last answer to a candidate */
-    bool lacks_role;          /* an event has said that its role is not known */
-    bool was_role_seen;       /* an event has shown its role */
-    bool has_traces;          /* it reports why it acts */
-    bool is_probed;           /* probes have taken the place of its messages */
-    bool is_pre_voting;       /* it asks for pre-votes */
-    bool has_member_event;    /* of a server: only such events change its membership from now on */
-    bool may_lack_vote;       /* it has lost its data, and has not been seen to vote since */
-    bool was_stopped;         /* it was paused or frozen since it last won */
-    const char *disk;         /* see raft_recording_disk() */
+    size_t input;              /* place of the last input that it got */
+    uint64_t timer;            /* when its election timer ends; 0 = none */
+    uint64_t timer_told;       /* the same, as the last step showed it */
+    raft_id earlier_candidate; /* the last node that has asked since its timeout; or 0 */
+    struct raft_fact answer;   /* its last answer to a candidate */
+    bool lacks_role;           /* an event has said that its role is not known */
+    bool was_role_seen;        /* an event has shown its role */
+    bool has_traces;           /* it reports why it acts */
+    bool is_probed;            /* probes have taken the place of its messages */
+    bool is_pre_voting;        /* it asks for pre-votes */
+    bool has_member_event;     /* of a server: only such events change its membership from now on */
+    bool may_lack_vote;        /* it has lost its data, and has not been seen to vote since */
+    bool was_stopped;          /* it was paused or frozen since it last won */
+    const char *disk;          /* see raft_recording_disk() */
     struct raft_last committed; /* the last entry that it has ever known as committed */
     raft_term voted;            /* the last term in which a step has told its vote */
     raft_term won;              /* the last term that it was seen to win */
@@ -144,7 +144,6 @@ struct raft_recording_info {
     raft_index deleted;         /* the first entry that it was last seen to delete */
     raft_index config_index;    /* the last entry that has changed its members */
     struct raft_config config;  /* its members; count 0 = not known */
-    uint64_t commanded;         /* when a person last told it to campaign; 0 = never */
     uint64_t record;            /* number of the last record from its ring of messages */
     raft_index acked;           /* it has acknowledged this entry, which the scene lacked; or 0 */
     uint64_t step_down;         /* 1 + the reason for its last step down; 0 = none */

@@ -233,7 +233,7 @@ static bool can_ask_together(const struct raft_recording *recording, const struc
                              const struct raft_fact *fact, uint64_t age)
 {
     /* The reason of a transfer is about a single node. */
-    if (fact->cause == RAFT_FACT_TRANSFER) {
+    if (fact->cause == RAFT_TRIGGER_TRANSFER) {
         return false;
     }
 
@@ -242,7 +242,8 @@ static bool can_ask_together(const struct raft_recording *recording, const struc
         return false;
     }
 
-    return recording->is_simulated || age <= TOGETHER_NS;
+    return last->follows_pre_vote == fact->follows_pre_vote &&
+           (recording->is_simulated || age <= TOGETHER_NS);
 }
 
 /* Is there an open step with room, whose sentence and reason fit this fact too? */

@@ -6,8 +6,8 @@
  * "fact", one act of a node (fact.h). Facts that readers see in one sentence form a "step". The
  * "scene" is the state of all nodes, and a node's "info" is what else is remembered about it.
  *
- * Some traces only store their reason in the info, because the act itself comes in a later event:
- * TIMEOUT comes before the request for votes, and STEPPED_DOWN before the change of role.
+ * Some traces precede their act: the reading keeps the trigger of a request for votes, and the info
+ * the reason for a step down.
  */
 #include <sys/param.h>
 
@@ -23,33 +23,34 @@
 /* -- elections ----------------------------------------------------------------------------------*/
 
 /* Records that a candidate asks for votes or pre-votes, and forgets the answers to its last
- * request. Each node whose timer has ended, and that has not asked yet, notes that this candidate
- * was earlier. */
+ * request. */
 static void record_request(struct raft_recording *recording, const struct raft_shm_event *event,
                            bool is_pre)
 {
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
-    struct raft_fact fact = info->timeout; /* has the cause */
-    fact.kind = RAFT_FACT_ASK;
-    fact.is_pre = is_pre;
-    fact.node = event->node;
-    fact.term = event->trace.term;
-    fact.has_other_members = info->config_index != recording->config_index;
-
-    if (fact.cause == RAFT_FACT_UNSEEN && info->is_pre_voting) {
-        fact.cause = RAFT_FACT_PRE_VOTES;
-    }
+    const struct raft_trigger trigger =
+        raft_reading_find(&recording->reading, node->id)->before.trigger;
+    const struct raft_fact fact = {
+        .kind = RAFT_FACT_ASK,
+        .is_pre = is_pre,
+        .has_other_members = info->config_index != recording->config_index,
+        .follows_pre_vote = trigger.kind == RAFT_TRIGGER_UNSEEN && info->is_pre_voting,
+        .node = node->id,
+        .peer = trigger.leader != 0 ? trigger.leader : trigger.next,
+        .term = event->trace.term,
+        .cause = trigger.kind,
+        .earlier_candidate = trigger.kind == RAFT_TRIGGER_TIMEOUT ? info->earlier_candidate : 0,
+        .silence_ms = trigger.silence_ms,
+        .rival_left_ms = trigger.next_ms};
 
     /* The answers to a mere retry are held back if they are the same: see handle_answer(). */
-    bool is_retry = node->role == RAFT_SCENE_CANDIDATE && fact.cause != RAFT_FACT_COMMAND;
-    info->timeout = (struct raft_fact){.cause = RAFT_FACT_UNSEEN};
+    bool is_retry = node->role == RAFT_SCENE_CANDIDATE && fact.cause != RAFT_TRIGGER_COMMAND;
     info->is_pre_voting = is_pre;
     info->may_lack_vote &= is_pre;
 
     for (uint32_t i = 0; i < recording->present.count; i++) {
-        struct raft_fact *timeout = &recording->infos[i].timeout;
-        timeout->earlier_candidate = timeout->cause == RAFT_FACT_TIMER ? event->node : 0;
+        recording->infos[i].earlier_candidate = event->node;
         raft_recording_peer(&recording->infos[i], event->node)->answer.peer = 0; /* no answer */
         if (!is_retry && recording->infos[i].answer.peer == event->node) {
             recording->infos[i].answer.peer = 0;
@@ -336,14 +337,6 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
 
 /* -- traces -------------------------------------------------------------------------------------*/
 
-static enum raft_fact_cause find_timeout_cause(const struct raft_recording *recording,
-                                               const struct raft_recording_info *info)
-{
-    bool by_command =
-        info->commanded != 0 && recording->now < info->commanded + RAFT_CAMPAIGN_COMMAND_NS;
-    return by_command ? RAFT_FACT_COMMAND : RAFT_FACT_TIMER;
-}
-
 /* A trace WON has a peer only if no election was seen: the node that got the new leader's first
  * append. The event ROLE then records the win. */
 void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event)
@@ -360,19 +353,9 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
 
     switch (event->trace.code) {
     case RAFT_TRACE_TIMEOUT:
-        info->input = recording->count; /* The timeout counts as its last input. */
-        info->timeout = (struct raft_fact){.peer = peer,
-                                           .silence_ms = event->trace.silence_ms,
-                                           .rival_left_ms = event->trace.peer_left_ms};
-        info->timeout.cause = find_timeout_cause(recording, info);
-        info->commanded = 0;
-        break;
     case RAFT_TRACE_EARLY_ELECTION:
-        info->input = recording->count;
-        info->timeout = (struct raft_fact){.peer = peer, .cause = RAFT_FACT_PORT_CLOSED};
-        break;
-    case RAFT_TRACE_TRANSFER_ASKED:
-        info->timeout = (struct raft_fact){.peer = peer, .cause = RAFT_FACT_TRANSFER};
+        info->input = recording->count; /* The timeout counts as its last input. */
+        info->earlier_candidate = 0;
         break;
     case RAFT_TRACE_PRE_VOTE_STARTED:
     case RAFT_TRACE_ELECTION_STARTED:

@@ -4,13 +4,12 @@
  * handles one kind of event. raftctl's own nodes and users' programs report their acts as "traces".
  * Of a server that is only probed, just the role and the term are seen.
  *
- * 1. A timeout, a command or a transfer is stored as the node's "trigger".
+ * 1. The reading notes a timeout, a command or a transfer as the node's "trigger".
  * 2. Its request for votes or pre-votes begins a candidacy with that trigger.
  * 3. Each answer is reported twice: by the voter (GRANTED or REFUSED), and on arrival by the
  *    candidate (COUNTED or REFUSED). store_answer() merges the two reports.
  * 4. A win, another role or the end of the process ends the candidacy. After a win, `ending` and
  *    `until` of the same record describe the end of its time as a leader.
- *
  */
 #include "timeline/elections.h"
 
@@ -19,7 +18,6 @@
 #include <sys/param.h>
 
 #include "base/array.h"
-#include "raft/config.h"
 #include "raft/vote_refusal.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
@@ -57,7 +55,6 @@ bool raft_elections_leads(const struct raft_elections *elections, raft_id id)
            (elections->leader.id == id && is_open(&elections->leader.ending));
 }
 
-/* A server that has not shown its voters need not count all nodes. */
 static void fill_attendance(const struct raft_reading *reading, raft_id id,
                             struct raft_attendance *attendance)
 {
@@ -73,15 +70,15 @@ static void fill_attendance(const struct raft_reading *reading, raft_id id,
     const struct raft_reading_node *own = raft_reading_find(reading, id);
     if (own != nullptr && own->members.count > 0 && !own->has_other_voters) {
         attendance->members = own->members;
-    } else if (!reading->is_inferred) {
+    } else {
         attendance->members = reading->members;
     }
 }
 
 /* Ends or pauses the last candidacy of a node, or its time as a leader. With RAFT_ENDING_NONE, a
  * paused one goes on. */
-static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t time,
-                         const struct raft_ending *ending)
+static void end_or_pause(struct raft_elections *elections, const struct raft_reading *reading,
+                         raft_id id, uint64_t time, const struct raft_ending *ending)
 {
     struct raft_candidacy *last = find_last(elections, id);
     if (last != nullptr && is_open(&last->ending)) {
@@ -97,19 +94,20 @@ static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t 
         /* Once the leader is gone, the next timeout is the first without a leader. */
         elections->has_timeout &= ending->kind == RAFT_ENDING_NONE;
         elections->leader.ending = *ending;
-        fill_attendance(&elections->reading, id, &elections->leader.attendance);
+        fill_attendance(reading, id, &elections->leader.attendance);
     }
 }
 
 /* Returns the last term that the node has shown; 0 = none. */
-static raft_term find_term(const struct raft_elections *elections, raft_id id)
+static raft_term find_term(const struct raft_reading *reading, raft_id id)
 {
-    const struct raft_reading_node *node = raft_reading_find(&elections->reading, id);
+    const struct raft_reading_node *node = raft_reading_find(reading, id);
     return node != nullptr ? MAX(node->state.term, node->state.traced_term) : 0;
 }
 
-static void take_process(struct raft_elections *elections, const struct raft_reading_node *node,
-                         const struct raft_shm_event *event, uint64_t time)
+static void take_process(struct raft_elections *elections, const struct raft_reading *reading,
+                         const struct raft_reading_node *node, const struct raft_shm_event *event,
+                         uint64_t time)
 {
     struct raft_ending ending = {.kind = RAFT_ENDING_NONE};
     if (node->state.process == RAFT_SHM_PROCESS_PAUSED) {
@@ -123,7 +121,7 @@ static void take_process(struct raft_elections *elections, const struct raft_rea
         (event->process.pid != 0 || event->process.exit_signal != 0)) {
         raft_shm_event_text(event, ending.text, sizeof ending.text);
     }
-    end_or_pause(elections, node->id, time, &ending);
+    end_or_pause(elections, reading, node->id, time, &ending);
 }
 
 /* A leader whose role is known again, in the same term, has led all the time. */
@@ -143,8 +141,8 @@ static void resume_leader(struct raft_elections *elections, raft_id id, raft_ter
 
 /* Probes show no traces, and may miss a role. So a candidacy or the time of a leader also ends when
  * the node shows a state that does not fit it. */
-static void take_role(struct raft_elections *elections, const struct raft_reading_node *node,
-                      uint64_t time)
+static void take_role(struct raft_elections *elections, const struct raft_reading *reading,
+                      const struct raft_reading_node *node, uint64_t time)
 {
     const struct raft_reading_state *state = &node->state;
     const struct raft_candidacy *last = find_last(elections, node->id);
@@ -164,7 +162,7 @@ static void take_role(struct raft_elections *elections, const struct raft_readin
     }
 
     if (ending.kind != RAFT_ENDING_NONE) {
-        end_or_pause(elections, node->id, time, &ending);
+        end_or_pause(elections, reading, node->id, time, &ending);
     }
 
     if (state->role == RAFT_READING_LEADER) {
@@ -202,12 +200,24 @@ static struct raft_elections_node *find_or_add_node(struct raft_elections *elect
     return &elections->nodes[elections->nodes_count++];
 }
 
+/* The timer that would have fired next matters only for the first timeout without a leader. */
+static struct raft_trigger find_trigger(struct raft_elections *elections,
+                                        const struct raft_reading *reading, raft_id id)
+{
+    struct raft_trigger trigger = raft_reading_find(reading, id)->before.trigger;
+    if (trigger.kind != RAFT_TRIGGER_TIMEOUT || !find_or_add_node(elections, id)->was_first) {
+        trigger.next = 0;
+    }
+    return trigger;
+}
+
 /* Returns the candidacy for a request for votes or pre-votes. It continues the node's last one if
  * that has the same term and was not won. Otherwise it ends the last one and adds a new one. */
 static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
+                                              const struct raft_reading *reading,
                                               const struct raft_shm_event *event, uint64_t time)
 {
-    struct raft_elections_node *node = find_or_add_node(elections, event->node);
+    const struct raft_trigger trigger = find_trigger(elections, reading, event->node);
     struct raft_candidacy *candidacy = find_last(elections, event->node);
     bool is_same =
         candidacy != nullptr && candidacy->term == event->trace.term && !candidacy->is_elected;
@@ -215,7 +225,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
         is_same && !candidacy->has_requested_votes && !is_open(&candidacy->ending);
 
     /* A new attempt after a failed pre-vote replaces the old one: removes that from the list. */
-    bool has_new_trigger = node->trigger.kind != RAFT_TRIGGER_UNSEEN;
+    bool has_new_trigger = trigger.kind != RAFT_TRIGGER_UNSEEN;
     if (has_failed_pre_vote && has_new_trigger) {
         size_t later = (size_t)(&elections->list[--elections->count] - candidacy);
         memmove(candidacy, candidacy + 1, later * sizeof *candidacy);
@@ -228,25 +238,23 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
         const struct raft_ending ending = {.kind = candidacy == nullptr || candidacy->is_elected
                                                        ? RAFT_ENDING_UNSEEN
                                                        : RAFT_ENDING_AGAIN};
-        end_or_pause(elections, event->node, time, &ending);
+        end_or_pause(elections, reading, event->node, time, &ending);
         candidacy = append_candidacy(elections);
         *candidacy = (struct raft_candidacy){.id = event->node,
                                              .term = event->trace.term,
                                              .begin = time,
                                              .former = elections->leader,
-                                             .trigger = node->trigger};
+                                             .trigger = trigger};
     } else if (has_new_trigger && !candidacy->has_requested_votes) {
         /* Each round of pre-votes has its own reason, and may follow the end of the leader. */
-        candidacy->trigger = node->trigger;
+        candidacy->trigger = trigger;
         candidacy->former = elections->leader;
     }
 
-    node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_UNSEEN};
     candidacy->asked = time;
     candidacy->end = 0;
     candidacy->ending = (struct raft_ending){.kind = RAFT_ENDING_NONE};
     candidacy->is_after_change = elections->has_changed;
-    candidacy->changes = elections->changes;
     return candidacy;
 }
 
@@ -356,12 +364,13 @@ static void store_answer_in_term(struct raft_elections *elections, raft_id id, u
 
 /* Marks a node's vote in a lasting candidacy if its disk is full. The node may find that out only
  * when it writes this vote. */
-static void note_full_disk(struct raft_elections *elections, const struct raft_elections_node *node)
+static void note_full_disk(struct raft_elections *elections, const struct raft_reading *reading,
+                           const struct raft_elections_node *node)
 {
     for (size_t i = 0; i < elections->count && node->is_full; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
         struct raft_answered *vote =
-            candidacy->term == find_term(elections, node->id) && candidacy->end == 0
+            candidacy->term == find_term(reading, node->id) && candidacy->end == 0
                 ? (struct raft_answered *)raft_elections_answer(candidacy, node->id, false)
                 : nullptr;
         if (vote != nullptr && vote->answer == RAFT_ANSWER_GRANTED) {
@@ -371,7 +380,8 @@ static void note_full_disk(struct raft_elections *elections, const struct raft_e
 }
 
 /* Handles a voter's report that it has granted or refused its vote. */
-static void take_given_answer(struct raft_elections *elections, const struct raft_shm_event *event)
+static void take_given_answer(struct raft_elections *elections, const struct raft_reading *reading,
+                              const struct raft_shm_event *event)
 {
     struct raft_candidacy *candidate = find_last(elections, (raft_id)event->trace.peer);
     struct raft_elections_node *voter = find_or_add_node(elections, event->node);
@@ -381,7 +391,7 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
         answer.answer = RAFT_ANSWER_GRANTED;
         store_answer_in_term(elections, (raft_id)event->trace.peer, (uint32_t)event->trace.term,
                              &answer);
-        note_full_disk(elections, voter);
+        note_full_disk(elections, reading, voter);
         return;
     }
 
@@ -399,7 +409,7 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
     answer.heard = refusal.heard;
     answer.voter_log = refusal.facts.voter_log;
 
-    if (candidate != nullptr && can_answer(candidate, &answer, find_term(elections, event->node))) {
+    if (candidate != nullptr && can_answer(candidate, &answer, find_term(reading, event->node))) {
         candidate->log = refusal.facts.candidate_log;
         store_answer(candidate, &answer);
     }
@@ -407,11 +417,11 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
 
 /* -- events -------------------------------------------------------------------------------------*/
 
-static void take_request(struct raft_elections *elections, const struct raft_shm_event *event,
-                         uint64_t time)
+static void take_request(struct raft_elections *elections, const struct raft_reading *reading,
+                         const struct raft_shm_event *event, uint64_t time)
 {
     bool is_pre = event->trace.code == RAFT_TRACE_PRE_VOTE_STARTED;
-    struct raft_candidacy *own = begin_candidacy(elections, event, time);
+    struct raft_candidacy *own = begin_candidacy(elections, reading, event, time);
     const struct raft_answered self = {
         .voter = own->id, .is_pre = is_pre, .has_arrived = true, .answer = RAFT_ANSWER_COUNTED};
 
@@ -428,44 +438,28 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
 
     own->has_requested_votes |= !is_pre;
     store_answer(own, &self);
-    fill_attendance(&elections->reading, own->id, &own->attendance);
-}
-
-static void take_timeout(struct raft_elections *elections, const struct raft_shm_event *event,
-                         uint64_t time)
-{
-    struct raft_elections_node *node = find_or_add_node(elections, event->node);
-
-    /* The command `campaign` only ends the timer, so its effect arrives as an ordinary timeout. */
-    bool is_command = node->commanded != 0 && time - node->commanded < RAFT_CAMPAIGN_COMMAND_NS;
-    /* The event names the node whose timer would have fired next, and the time that it had left.
-     * That matters only for the first timeout after the loss of a leader. */
-    node->trigger = (struct raft_trigger){
-        .kind = is_command ? RAFT_TRIGGER_COMMAND : RAFT_TRIGGER_TIMEOUT,
-        .silence_ms = event->trace.silence_ms,
-        .next = elections->has_timeout || is_command ? 0 : (raft_id)event->trace.peer,
-        .next_ms = event->trace.peer_left_ms};
-    node->commanded = 0;
-    elections->has_timeout = true;
+    fill_attendance(reading, own->id, &own->attendance);
 }
 
 /* Returns the newest candidacy of a node. Returns nullptr if the node has shown a later term: the
  * beginning of its present candidacy was then not seen. */
-static struct raft_candidacy *find_present(struct raft_elections *elections, raft_id id)
+static struct raft_candidacy *find_present(struct raft_elections *elections,
+                                           const struct raft_reading *reading, raft_id id)
 {
     struct raft_candidacy *last = find_last(elections, id);
-    return last != nullptr && last->term >= find_term(elections, id) ? last : nullptr;
+    return last != nullptr && last->term >= find_term(reading, id) ? last : nullptr;
 }
 
 /* `own` is the winner's candidacy; nullptr = its beginning was not seen. */
-static void take_win(struct raft_elections *elections, struct raft_candidacy *own,
-                     const struct raft_shm_event *event, uint64_t time)
+static void take_win(struct raft_elections *elections, const struct raft_reading *reading,
+                     struct raft_candidacy *own, const struct raft_shm_event *event, uint64_t time)
 {
     uint64_t votes = event->trace.votes;
     uint32_t voters = (uint32_t)event->trace.voters;
 
     if (!elections->has_changed) {
         elections->voters = voters;
+        elections->founders = raft_shm_members_of(event);
     }
 
     elections->has_unread |= votes == 0; /* 0: the program's votes could not be read */
@@ -473,7 +467,7 @@ static void take_win(struct raft_elections *elections, struct raft_candidacy *ow
 
     /* A win names a peer only if a program acts as leader without an election that was seen. */
     if (event->trace.peer != 0) {
-        end_or_pause(elections, event->node, time,
+        end_or_pause(elections, reading, event->node, time,
                      &(struct raft_ending){.kind = RAFT_ENDING_UNELECTED});
     } else if (own != nullptr) {
         own->is_elected = true;
@@ -483,37 +477,30 @@ static void take_win(struct raft_elections *elections, struct raft_candidacy *ow
     }
 }
 
-static void take_trace(struct raft_elections *elections, const struct raft_shm_event *event,
-                       uint64_t time)
+static void take_trace(struct raft_elections *elections, const struct raft_reading *reading,
+                       const struct raft_shm_event *event, uint64_t time)
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
     /* A refusal may have raised the term already. find_present() would then miss the candidacy. */
     struct raft_candidacy *own = event->trace.code == RAFT_TRACE_VOTE_DENIED
                                      ? find_last(elections, event->node)
-                                     : find_present(elections, event->node);
+                                     : find_present(elections, reading, event->node);
     struct raft_ending ending = {.kind = RAFT_ENDING_STEPPED_DOWN,
                                  .reason = (enum raft_step_down_reason)event->trace.step_down};
 
     switch (event->trace.code) {
     case RAFT_TRACE_TIMEOUT:
-        take_timeout(elections, event, time);
-        break;
     case RAFT_TRACE_EARLY_ELECTION:
-        node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_PORT_CLOSED,
-                                              .leader = (raft_id)event->trace.peer};
+        node->was_first = !elections->has_timeout;
         elections->has_timeout = true;
-        break;
-    case RAFT_TRACE_TRANSFER_ASKED:
-        node->trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_TRANSFER,
-                                              .leader = (raft_id)event->trace.peer};
         break;
     case RAFT_TRACE_PRE_VOTE_STARTED:
     case RAFT_TRACE_ELECTION_STARTED:
-        take_request(elections, event, time);
+        take_request(elections, reading, event, time);
         break;
     case RAFT_TRACE_VOTE_GRANTED:
     case RAFT_TRACE_VOTE_REFUSED:
-        take_given_answer(elections, event);
+        take_given_answer(elections, reading, event);
         break;
     case RAFT_TRACE_VOTE_RECEIVED:
     case RAFT_TRACE_VOTE_DENIED:
@@ -523,58 +510,35 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
     case RAFT_TRACE_CONFIG_DROPPED:
-        if (event->trace.index > 0) {
-            elections->changes++;
-        }
-
-        /* A node votes from when it is first listed as a voter, which is before that change is
-         * committed. */
-        for (uint32_t i = 0; i < event->data.members.count; i++) {
-            node = find_or_add_node(elections, event->data.members.ids[i]);
-            if (node->listed_since == 0 &&
-                (event->data.members.flags[i] & RAFT_MEMBER_VOTER) != 0) {
-                node->listed_since = elections->changes;
-            }
-        }
+        elections->has_changed |= event->trace.index > 0;
         break;
     case RAFT_TRACE_SPACE_GONE:
     case RAFT_TRACE_SPACE_BACK:
         node->is_full = event->trace.code == RAFT_TRACE_SPACE_GONE;
-        note_full_disk(elections, node);
+        note_full_disk(elections, reading, node);
         break;
     case RAFT_TRACE_WON:
-        take_win(elections, own, event, time);
+        take_win(elections, reading, own, event, time);
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        end_or_pause(elections, event->node, time, &ending);
+        end_or_pause(elections, reading, event->node, time, &ending);
         break;
     default:
         break;
     }
 }
 
-void raft_elections_event(struct raft_elections *elections, const struct raft_shm_event *event,
-                          uint64_t time)
+void raft_elections_event(struct raft_elections *elections, const struct raft_reading *reading,
+                          const struct raft_shm_event *event, uint64_t time)
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
-
-    raft_reading_event(&elections->reading, event);
-    const struct raft_reading_node *read = raft_reading_find(&elections->reading, event->node);
+    const struct raft_reading_node *read = raft_reading_find(reading, event->node);
 
     /* After lost events, the next timeout may not be the first one. */
     elections->has_timeout |= event->seq > elections->seq + 1;
 
-    if (event->data.change == RAFT_SHM_CHANGE_MEMBER ||
-        event->data.change == RAFT_SHM_CHANGE_VOTERS) {
-        elections->changes++;
-    }
-    if (event->data.change == RAFT_SHM_CHANGE_MEMBER) {
-        node->was_voter |= (event->data.member_was & RAFT_MEMBER_VOTER) != 0;
-        uint32_t since = node->listed_since != 0 ? node->listed_since : elections->changes;
-        if (!node->was_voter) {
-            node->voter_since = since;
-        }
-    }
+    elections->has_changed |= event->data.change == RAFT_SHM_CHANGE_MEMBER ||
+                              event->data.change == RAFT_SHM_CHANGE_VOTERS;
 
     for (size_t i = 0; i < elections->nodes_count && event->seq > elections->seq + 1; i++) {
         elections->nodes[i].is_full = false; /* A lost event may have reported room. */
@@ -585,22 +549,14 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
 
     elections->seq = event->seq;
 
-    if (event->data.change == RAFT_SHM_CHANGE_CAMPAIGN) {
-        node->commanded = time;
-    }
-
     if (read != nullptr && read->state.process != read->before.process) {
-        take_process(elections, read, event, time);
+        take_process(elections, reading, read, event, time);
     }
 
     if (event->type == RAFT_SHM_EVENT_TRACE) {
-        take_trace(elections, event, time);
+        take_trace(elections, reading, event, time);
     } else if (read != nullptr && raft_reading_runs(&read->state) &&
                (event->type == RAFT_SHM_EVENT_ROLE || read->state.role != read->before.role)) {
-        take_role(elections, read, time);
+        take_role(elections, reading, read, time);
     }
-
-    /* This comes last, so that the handlers above see whether the members had changed before this
-     * event. */
-    elections->has_changed |= elections->changes > 0;
 }

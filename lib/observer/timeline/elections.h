@@ -15,9 +15,6 @@
 #include "shm/refusals.h"
 #include "view/reading.h"
 
-/* A timeout within this time after the command `campaign` counts as caused by the command. */
-#define RAFT_CAMPAIGN_COMMAND_NS UINT64_C(1000000000)
-
 enum raft_answer {
     RAFT_ANSWER_NONE,
     RAFT_ANSWER_GRANTED, /* the vote was given, but has not reached the candidate */
@@ -38,22 +35,6 @@ struct raft_answered {
     bool leads;                   /* refused because it led itself */
     uint32_t heard;               /* 1 + the ms since it had heard its leader; 0 = unknown */
     struct raft_last voter_log;   /* its end; index 0 = unknown */
-};
-
-/* Why a node became a candidate. */
-struct raft_trigger {
-    enum {
-        RAFT_TRIGGER_UNSEEN,
-        RAFT_TRIGGER_COMMAND,
-        RAFT_TRIGGER_TIMEOUT,
-        RAFT_TRIGGER_TRANSFER,
-        RAFT_TRIGGER_PORT_CLOSED
-    } kind;
-    uint64_t silence_ms; /* since it had heard a leader; 0 = it never had */
-    raft_id next; /* the node whose timeout would have ended next; 0 = unknown, or this was not the
-                     first timeout without a leader */
-    uint64_t next_ms; /* the time that `next` had left */
-    raft_id leader;   /* the leader that handed over, or whose port was closed */
 };
 
 /* Replaces RAFT_STEP_DOWN_QUORUM if the leader was stopped or its clock has jumped. The others may
@@ -115,11 +96,10 @@ struct raft_candidacy {
     uint32_t tries;        /* rounds of pre-votes */
     bool has_requested_votes; /* real votes were asked for: the term had begun */
     bool is_elected;
-    bool is_after_change;       /* the members had changed, so its voters are not known */
-    uint32_t changes;           /* that of raft_elections, when it last asked */
-    struct raft_last log;       /* its end, as the last voter that refused has reported it */
-    struct raft_elected former; /* the last leader before it began */
-    struct raft_trigger trigger;
+    bool is_after_change;        /* the members had changed, so its voters are not known */
+    struct raft_last log;        /* its end, as the last voter that refused has reported it */
+    struct raft_elected former;  /* the last leader before it began */
+    struct raft_trigger trigger; /* has `next` only for the first timeout without a leader */
     struct raft_ending ending;
     uint32_t counted; /* the candidate's last count of real votes; 0 = it got no answer. Its own
                          vote does not count if it removes itself from the members */
@@ -129,7 +109,6 @@ struct raft_candidacy {
 };
 
 struct raft_elections {
-    struct raft_reading reading;
     size_t count;
     size_t room;
     struct raft_candidacy *list; /* by their beginning */
@@ -138,20 +117,16 @@ struct raft_elections {
     uint64_t seq;     /* of the last event */
     bool has_timeout; /* the next timeout is not known to be the first without a leader */
     bool has_changed; /* a change of the members was seen */
-    uint32_t changes; /* events that showed a change of the members */
     bool has_unread;  /* a program was elected by votes that could not be read */
     uint32_t voters;  /* before the first change of the members; 0 = unknown */
+    struct raft_config founders; /* those members, if a win has listed them */
     size_t nodes_count;
     size_t nodes_room;
     struct raft_elections_node {
         raft_id id;
-        struct raft_trigger trigger; /* of its next candidacy */
-        bool was_voter;              /* an event has shown it as a former voter */
-        uint32_t listed_since; /* `changes` when a node first adopted it as a voter; 0 = never */
-        uint32_t voter_since;  /* it was no voter while `changes` was lower */
-        uint64_t commanded;    /* when `campaign` was last sent to it; 0 = never */
-        bool is_full;          /* its disk is known to be full */
-    } *nodes;                  /* owned */
+        bool was_first; /* its last timeout was the first one without a leader */
+        bool is_full;   /* its disk is known to be full */
+    } *nodes;           /* owned */
 };
 
 enum raft_result {
@@ -170,9 +145,9 @@ struct raft_round {
     const struct raft_candidacy *list[RAFT_NODES_MAX]; /* by their beginning */
 };
 
-/* Adds an event. `elections` must start as {0}. Events come in the order of seq. */
-void raft_elections_event(struct raft_elections *elections, const struct raft_shm_event *event,
-                          uint64_t time);
+/* Adds the event that the reading has just taken. `elections` must start as {0}. */
+void raft_elections_event(struct raft_elections *elections, const struct raft_reading *reading,
+                          const struct raft_shm_event *event, uint64_t time);
 /* Events are missing from this time on. */
 void raft_elections_gap(struct raft_elections *elections, uint64_t time);
 void raft_elections_free(struct raft_elections *elections); /* leaves it all 0 */
@@ -205,6 +180,12 @@ raft_term raft_elections_next_term(const struct raft_elections *elections, raft_
  * last, the newest first. Returns their number, at most RAFT_NODES_MAX. */
 uint32_t raft_elections_newest(const struct raft_elections *elections,
                                const struct raft_candidacy *list[RAFT_NODES_MAX]);
+
+/* Returns the members when the candidate last asked. If no event has shown them, returns `present`.
+ */
+const struct raft_config *raft_elections_members(const struct raft_elections *elections,
+                                                 const struct raft_candidacy *candidacy,
+                                                 const struct raft_config *present);
 
 /* Returns what a node answered; nullptr = nothing is known. */
 const struct raft_answered *raft_elections_answer(const struct raft_candidacy *candidacy,

@@ -17,10 +17,5 @@ void raft_elections_gap(struct raft_elections *elections, uint64_t time)
         }
     }
 
-    for (size_t i = 0; i < elections->nodes_count; i++) {
-        elections->nodes[i].trigger = (struct raft_trigger){.kind = RAFT_TRIGGER_UNSEEN};
-    }
-
-    raft_reading_gap(&elections->reading);
     elections->leader = (struct raft_elected){.id = 0};
 }

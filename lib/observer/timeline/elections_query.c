@@ -17,6 +17,18 @@ const struct raft_absent *raft_elections_absence(const struct raft_attendance *a
     return nullptr;
 }
 
+const struct raft_config *raft_elections_members(const struct raft_elections *elections,
+                                                 const struct raft_candidacy *candidacy,
+                                                 const struct raft_config *present)
+{
+    if (candidacy->attendance.members.count > 0) {
+        return &candidacy->attendance.members;
+    }
+
+    /* A simulated node shows its members only when it wins, or when they change. */
+    return elections->founders.count > 0 ? &elections->founders : present;
+}
+
 /* GRANTED: the voter gave its vote. COUNTED: the vote has also reached the candidate. The voter's
  * record (its present state) names its only vote of the term, even if no event has shown it. So the
  * record overrides each answer except COUNTED, which says more. */

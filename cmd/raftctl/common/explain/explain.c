@@ -17,13 +17,15 @@
 bool explain_find(const struct call *call, struct raft_reason *reason)
 {
     struct raft_elections elections = {.count = 0};
+    struct raft_reading reading = {};
     struct raft_shm_cursor cursor = {.next = 1};
     struct raft_shm_event event;
 
     /* If a majority is up but has no leader, the past elections show why. */
     bool needs_events = call->view->leader == 0 && call->view->has_quorum && call->shm != nullptr;
     while (needs_events && raft_shm_event_next(call->shm, &cursor, &event)) {
-        raft_elections_event(&elections, &event, event.real);
+        raft_reading_event(&reading, &event);
+        raft_elections_event(&elections, &reading, &event, event.real);
     }
 
     bool is_found = raft_reasons_find(call->view, &elections, reason);

@@ -158,13 +158,13 @@ static void note_event(void *context, const struct raft_shm_event *event)
     uint64_t now = is_act ? record_thaws(sim) : switch_recording_if_new(sim);
 
     struct raft_shm_event copy = *event;
+    copy.time = now / 1000; /* Only the table gives an event its cluster time. */
     if (copy.type == RAFT_SHM_EVENT_TRACE && copy.node <= RAFT_NODES_MAX) {
         allow_for_clock(sim, &copy);
     }
 
     raft_recording_event(sim->recording, &copy, now);
     if (sim->report != nullptr) {
-        copy.time = now / 1000; /* Only the table gives an event its cluster time. */
         report_event(sim->report, &copy, now);
     }
 }

@@ -9,6 +9,7 @@
 #include "base/units.h"
 #include "command/command.h"
 #include "narrator/reasons.h"
+#include "raft/config.h"
 #include "record/elections_json.h"
 #include "view/checks.h"
 
@@ -176,51 +177,16 @@ static struct raft_json *describe_round(const struct raft_elections *elections,
     return json;
 }
 
-/* Did this node answer any candidacy, or make one? If the members have changed before this
- * candidacy, the node may have been removed, so only its term and its members are searched. */
-static bool has_taken_part(const struct raft_elections *elections,
-                           const struct raft_candidacy *candidacy, raft_id id)
-{
-    for (size_t i = 0; i < elections->count; i++) {
-        const struct raft_candidacy *other = &elections->list[i];
-        if (candidacy->is_after_change &&
-            (other->term != candidacy->term || other->changes != candidacy->changes)) {
-            continue;
-        }
-        if (raft_elections_answer(other, id, true) != nullptr ||
-            raft_elections_answer(other, id, false) != nullptr) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Did the node become a voter only after this candidacy, which it has not answered? */
-static bool is_later_voter(const struct raft_elections *elections,
-                           const struct raft_candidacy *candidacy, raft_id id)
-{
-    bool is_later = false;
-    for (size_t i = 0; i < elections->nodes_count; i++) {
-        const struct raft_elections_node *node = &elections->nodes[i];
-        is_later |= node->id == id && node->voter_since > candidacy->changes;
-    }
-    return is_later && raft_elections_answer(candidacy, id, true) == nullptr &&
-           raft_elections_answer(candidacy, id, false) == nullptr;
-}
-
-/* Finds the nodes that existed when a candidate last asked, and that are voters or have voted. */
-static void find_voters(const struct raft_elections *elections, const struct raft_view *view,
-                        const struct raft_timeline *timeline,
+/* Finds the voters of that time, and every other node that has answered. */
+static void find_voters(const struct raft_config *members, const struct raft_timeline *timeline,
                         const struct raft_candidacy *candidacy, struct raft_target *voters)
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
-        const struct raft_timeline_node *node = &timeline->nodes[i];
-        const struct raft_view_node *seen = raft_view_find(view, node->id);
-        bool votes = (seen != nullptr && raft_view_is_voter(seen)) ||
-                     has_taken_part(elections, candidacy, node->id);
-        votes &= !is_later_voter(elections, candidacy, node->id);
-        if (votes && node->count > 0 && node->spans[0].begin <= candidacy->asked) {
-            voters->ids[voters->count++] = node->id;
+        raft_id id = timeline->nodes[i].id;
+        if ((raft_config_flags(members, id) & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0 ||
+            raft_elections_answer(candidacy, id, true) != nullptr ||
+            raft_elections_answer(candidacy, id, false) != nullptr) {
+            voters->ids[voters->count++] = id;
         }
     }
 }
@@ -246,7 +212,8 @@ struct raft_json *elections_json(const struct raft_elections *elections,
             const struct raft_candidacy *candidacy = round.list[i];
             struct raft_target voters = {.count = 0};
             if (candidacy->asked >= begin) { /* Its first pre-votes may be older. */
-                find_voters(elections, view, timeline, candidacy, &voters);
+                find_voters(raft_elections_members(elections, candidacy, &view->config), timeline,
+                            candidacy, &voters);
                 raft_json_add(candidates, nullptr,
                               describe_candidacy(elections, candidacy, &voters, begin));
             }

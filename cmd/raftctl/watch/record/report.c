@@ -129,11 +129,11 @@ void report_event(struct report *report, const struct raft_shm_event *event, uin
         struct raft_shm_event end = *event;
         end.process.state = RAFT_SHM_PROCESS_DOWN;
         raft_timeline_event(&report->timeline, &end, time);
-        raft_elections_event(&report->elections, &end, time);
+        raft_elections_event(&report->elections, &report->timeline.reading, &end, time);
     }
 
     raft_timeline_event(&report->timeline, event, time);
-    raft_elections_event(&report->elections, event, time);
+    raft_elections_event(&report->elections, &report->timeline.reading, event, time);
     report_list_event(report, event, time);
 }
 

@@ -77,7 +77,7 @@ static void resume(struct report *report, const struct raft_archive_state *state
 {
     raft_timeline_resume(&report->timeline, state, time);
     if (state->view.config_index > 0) {
-        report->elections.changes++; /* It may be of the gap. */
+        report->elections.has_changed = true; /* It may be of the gap. */
     }
 
     for (uint32_t i = 0; i < state->faults_count; i++) {

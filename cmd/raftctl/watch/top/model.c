@@ -81,11 +81,12 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     /* A program or server has no role until it shows one. */
     reading->is_complete = !model->is_in_gap && !reading->is_inferred;
     raft_timeline_event(&model->timeline, event, time);
-    raft_elections_event(&model->elections, event, raft_timeline_order(&model->timeline, time));
+    raft_elections_event(&model->elections, reading, event,
+                         raft_timeline_order(&model->timeline, time));
 
     /* Only a real cluster of built-in nodes can be switched to the paper's Raft. */
     if (!model->simulated && raft_view_kind(&model->view) == RAFT_KIND_BUILT_IN) {
-        top_paper_event(&model->paper, &model->elections, event);
+        top_paper_event(&model->paper, &model->elections, reading->nodes_count, event);
     }
 
     const struct raft_view_node *node = raft_view_find(&model->view, event->node);

@@ -10,7 +10,7 @@
 /* In the paper, each timeout begins a term. A pre-vote that succeeds, or that the election of
  * another node overtakes, makes no visible difference. One that is repeated, or that a majority
  * refuses, does. */
-static bool has_failed_pre_vote(const struct raft_elections *elections, raft_id id)
+static bool has_failed_pre_vote(const struct raft_elections *elections, uint32_t nodes, raft_id id)
 {
     const struct raft_candidacy *last = nullptr;
     for (size_t i = elections->count; i > 0 && last == nullptr; i--) {
@@ -32,7 +32,7 @@ static bool has_failed_pre_vote(const struct raft_elections *elections, raft_id 
             refusals++;
         }
     }
-    return last->tries > 1 || 2 * refusals >= elections->reading.nodes_count;
+    return last->tries > 1 || 2 * refusals >= nodes;
 }
 
 static void note_effect(struct top_paper_hint *hint, raft_id id, uint64_t real)
@@ -43,7 +43,7 @@ static void note_effect(struct top_paper_hint *hint, raft_id id, uint64_t real)
 }
 
 void top_paper_event(struct top_paper *paper, const struct raft_elections *elections,
-                     const struct raft_shm_event *event)
+                     uint32_t nodes, const struct raft_shm_event *event)
 {
     /* A hint explains the present scene, and would be misread as the caption of the next one. */
     if (event->type == RAFT_SHM_EVENT_FAULT || event->type == RAFT_SHM_EVENT_PROCESS) {
@@ -67,7 +67,7 @@ void top_paper_event(struct top_paper *paper, const struct raft_elections *elect
         const struct top_paper_hint *resigned = &paper->hints[TOP_CHECK_QUORUM];
         bool is_explained = resigned->node == id &&
                             event->real < resigned->real + (uint64_t)TOP_PAPER_SECONDS * NS_PER_S;
-        if (!is_explained && has_failed_pre_vote(elections, id)) {
+        if (!is_explained && has_failed_pre_vote(elections, nodes, id)) {
             note_effect(&paper->hints[TOP_PRE_VOTE], id, event->real);
         }
     }

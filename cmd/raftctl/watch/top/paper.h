@@ -23,7 +23,7 @@ struct top_paper {
 
 /* Adds an event that `elections` contains already. */
 void top_paper_event(struct top_paper *paper, const struct raft_elections *elections,
-                     const struct raft_shm_event *event);
+                     uint32_t nodes, const struct raft_shm_event *event);
 
 /* Advances the time. An event that is old when the dashboard opens does not use up its hint. */
 void top_paper_tick(struct top_paper *paper, uint64_t real);

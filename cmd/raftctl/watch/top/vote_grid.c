@@ -150,18 +150,14 @@ static enum ballot classify_grant(const struct vote_grid *grid,
 static enum ballot classify_silence(const struct top_model *model,
                                     const struct raft_candidacy *candidacy, raft_id voter)
 {
-    const struct raft_attendance *attendance = &candidacy->attendance;
-    const struct raft_absent *absence = raft_elections_absence(attendance, voter);
+    const struct raft_absent *absence = raft_elections_absence(&candidacy->attendance, voter);
     if (absence != nullptr) {
         return absence->is_paused ? BALLOT_PAUSED : BALLOT_DOWN;
     }
-    if (attendance->members.count > 0) {
-        bool was_asked = (raft_config_flags(&attendance->members, voter) & ANY_VOTER) != 0;
-        return was_asked ? BALLOT_SILENT : BALLOT_NOT_ASKED;
-    }
 
-    /* After a change of the members, today's voters need not have been asked. */
-    return candidacy->changes == model->elections.changes ? BALLOT_SILENT : BALLOT_NOT_ASKED;
+    const struct raft_config *members =
+        raft_elections_members(&model->elections, candidacy, &model->view.config);
+    return (raft_config_flags(members, voter) & ANY_VOTER) != 0 ? BALLOT_SILENT : BALLOT_NOT_ASKED;
 }
 
 /* The record of a voter may show a vote that no event has shown. */
@@ -265,15 +261,13 @@ static void add_voter(struct vote_grid *grid, raft_id id)
     }
 }
 
-/* Lists the voters of that time, or else today's, and every other node that has answered. */
+/* Lists the voters of that time, and every other node that has answered. */
 static void list_voters(struct vote_grid *grid)
 {
     for (uint32_t i = 0; i < grid->round->count; i++) {
         const struct raft_candidacy *candidacy = grid->round->list[i];
-        const struct raft_config *members = &candidacy->attendance.members;
-        if (members->count == 0) {
-            members = &grid->model->view.config;
-        }
+        const struct raft_config *members =
+            raft_elections_members(&grid->model->elections, candidacy, &grid->model->view.config);
 
         for (uint32_t m = 0; m < members->count; m++) {
             if ((members->members[m].flags & ANY_VOTER) != 0) {

@@ -50,21 +50,21 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group group = raft_describe_nodes(recording);
-    const struct raft_said_request request = {fact->is_pre, fact->cause == RAFT_FACT_TIMER,
+    const struct raft_said_request request = {fact->is_pre, fact->cause == RAFT_TRIGGER_TIMEOUT,
                                               fact->term};
     raft_say_request(SAID, raft_describe_subject(&group), request);
 
-    if (fact->cause == RAFT_FACT_TIMER && recording->facts.count == 1) {
+    if (fact->cause == RAFT_TRIGGER_TIMEOUT && recording->facts.count == 1) {
         explain_timer(recording, out);
-    } else if (fact->cause == RAFT_FACT_COMMAND) {
+    } else if (fact->cause == RAFT_TRIGGER_COMMAND) {
         WHY("%s made the election timer expire early. ",
             recording->is_simulated ? "The simulator" : "The command raftctl campaign");
-    } else if (fact->cause == RAFT_FACT_TRANSFER) {
+    } else if (fact->cause == RAFT_TRIGGER_TRANSFER) {
         WHY("n%u has asked it to take over. ", fact->peer);
-    } else if (fact->cause == RAFT_FACT_PORT_CLOSED) {
+    } else if (fact->cause == RAFT_TRIGGER_PORT_CLOSED) {
         WHY("The port of leader n%u is closed, so there is no need to wait for the timeout. ",
             fact->peer);
-    } else if (fact->cause == RAFT_FACT_PRE_VOTES) {
+    } else if (fact->follows_pre_vote) {
         WHY("A majority has said yes in the pre-vote. ");
     }
 

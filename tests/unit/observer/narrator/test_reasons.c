@@ -19,6 +19,7 @@ enum { MS = 1000 };
 
 static struct fixture fixture;
 static struct raft_elections elections;
+static struct raft_reading reading;
 static uint64_t time_ns;
 static raft_time now;
 
@@ -37,6 +38,7 @@ static int tear_down(void **state)
 {
     (void)state;
     raft_elections_free(&elections);
+    reading = (struct raft_reading){};
     fixture_close(&fixture);
     return 0;
 }
@@ -110,7 +112,8 @@ static void trace(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t 
                                          .trace.peer = peer,
                                          .trace.first = c,
                                          .trace.second = d};
-    raft_elections_event(&elections, &event, ++time_ns);
+    raft_reading_event(&reading, &event);
+    raft_elections_event(&elections, &reading, &event, ++time_ns);
 }
 
 static const struct raft_candidacy *last(void)
@@ -173,7 +176,8 @@ static void a_refusal_is_explained(void **state)
     expect_refusal(3, "it heard from its leader 1 ms ago");
     const struct raft_shm_event pause = {
         .type = RAFT_SHM_EVENT_PROCESS, .node = 1, .process.state = RAFT_SHM_PROCESS_PAUSED};
-    raft_elections_event(&elections, &pause, ++time_ns);
+    raft_reading_event(&reading, &pause);
+    raft_elections_event(&elections, &reading, &pause, ++time_ns);
     trace(5, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8,
           0); /* n1 answers before its pause is seen to end. */
     trace(1, RAFT_TRACE_VOTE_REFUSED, 5, RAFT_VOTE_REASON_LEADER | UINT64_C(1) << 32, 1);

@@ -17,11 +17,13 @@ enum { NOW = 10000000 };
 
 static struct raft_view view;
 static struct raft_elections elections;
+static struct raft_reading reading;
 
 /* Returns five followers of term 3 without a leader. The timer of n4 ends first. */
 static struct raft_view_node *begin(void)
 {
     raft_elections_free(&elections);
+    reading = (struct raft_reading){};
     view = (struct raft_view){.nodes_count = 5, .now = NOW, .cluster.election_timeout = 500000};
     raft_faults_init(&view.faults);
     for (raft_id id = 1; id <= 5; id++) {
@@ -50,6 +52,7 @@ static int tear_down(void **state)
 {
     (void)state;
     raft_elections_free(&elections);
+    reading = (struct raft_reading){};
     return 0;
 }
 
@@ -75,7 +78,8 @@ static void trace(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t 
                                          .trace.code = code,
                                          .trace.peer = peer,
                                          .trace.first = c};
-    raft_elections_event(&elections, &event, ++time);
+    raft_reading_event(&reading, &event);
+    raft_elections_event(&elections, &reading, &event, ++time);
 }
 
 static void campaign(raft_id id)

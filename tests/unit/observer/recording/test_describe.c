@@ -115,8 +115,8 @@ static void a_change_of_the_members_counts_only_voters(void **state)
 
 static void an_election_has_the_reasons_that_were_seen(void **state)
 {
-    const struct raft_fact timeout = FACT(ASK, 2, .term = 4, .cause = RAFT_FACT_TIMER, .peer = 6,
-                                          .silence_ms = 300, .rival_left_ms = 40);
+    const struct raft_fact timeout = FACT(ASK, 2, .term = 4, .cause = RAFT_TRIGGER_TIMEOUT,
+                                          .peer = 6, .silence_ms = 300, .rival_left_ms = 40);
     const char *asks = "n2 times out and begins an election for term 4.";
     const struct raft_fact refusal =
         FACT(ANSWER, 4, .peer = 2, .refusal = 1 + RAFT_VOTE_REASON_LEADER, .leader_heard = 8);
@@ -130,8 +130,8 @@ static void an_election_has_the_reasons_that_were_seen(void **state)
     nodes[1].role = RAFT_SCENE_LEADER;
     expect(timeout, asks, "300 ms after the last heartbeat. A candidate");
     expect(refusal, "n4 refuses to vote for n2.", "a leader itself");
-    expect(FACT(ASK, 2, .term = 4, .cause = RAFT_FACT_COMMAND), "n2 begins an election for term 4.",
-           "raftctl campaign");
+    expect(FACT(ASK, 2, .term = 4, .cause = RAFT_TRIGGER_COMMAND),
+           "n2 begins an election for term 4.", "raftctl campaign");
     expect(FACT(WON, 2, .votes = 2, .voters = 4), "n2 becomes the leader.", "Only 2 of 4");
     expect(FACT(WON, 2, .votes = 3, .voters = 4), "n2 becomes the leader.", "That is a majority");
     nodes[0].unknown = RAFT_KNOWN_TIMER;

@@ -19,19 +19,23 @@
 enum { SECOND = 1000000000 };
 
 static struct raft_elections elections;
+static struct raft_reading reading;
 
 static void tell(uint64_t time, struct raft_shm_event event)
 {
     if (event.seq == 0) {
         event.seq = elections.seq + 1;
     }
-    raft_elections_event(&elections, &event, time);
+    event.time = time / 1000;
+    raft_reading_event(&reading, &event);
+    raft_elections_event(&elections, &reading, &event, time);
 }
 
 static int forget(void **state)
 {
     (void)state;
     raft_elections_free(&elections);
+    reading = (struct raft_reading){};
     return 0;
 }
 
@@ -59,10 +63,10 @@ static void a_command_explains_one_timeout_of_its_node_for_a_second(void **state
     (void)state;
     TELL(5, CLUSTER, 4, .data.change = RAFT_SHM_CHANGE_CAMPAIGN);
     TELL(5, CLUSTER, 6, .data.change = RAFT_SHM_CHANGE_CAMPAIGN);
-    const struct raft_trigger commanded = time_out(4 + SECOND, 4, 1);
+    const struct raft_trigger commanded = time_out(SECOND - 1, 4, 1);
     assert_true(commanded.kind == RAFT_TRIGGER_COMMAND && commanded.next == 0);
-    assert_int_equal(time_out(4 + SECOND, 4, 2).kind, RAFT_TRIGGER_TIMEOUT);
-    assert_int_equal(time_out(4 + SECOND, 2, 3).kind, RAFT_TRIGGER_TIMEOUT);
+    assert_int_equal(time_out(SECOND - 1, 4, 2).kind, RAFT_TRIGGER_TIMEOUT);
+    assert_int_equal(time_out(SECOND - 1, 2, 3).kind, RAFT_TRIGGER_TIMEOUT);
     assert_int_equal(time_out(5 + SECOND, 6, 4).kind, RAFT_TRIGGER_TIMEOUT);
     assert_int_equal(ask(6 + SECOND, 6, 5)->trigger.kind, RAFT_TRIGGER_UNSEEN);
 }

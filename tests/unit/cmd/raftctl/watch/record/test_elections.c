@@ -14,6 +14,7 @@
 #include "raft/vote_refusal.h"
 #include "record/elections_json.h"
 #include "record/report.h"
+#include "shm/event_fields.h"
 #include "unit/files_fixture.h"
 
 static struct report report;
@@ -58,12 +59,32 @@ static void process(raft_id id, enum raft_shm_process state, uint64_t time)
     report_event(&report, &event, time);
 }
 
+/* Reports the beginning of the run, or a restore. */
+static void list_members(enum raft_shm_change change, uint64_t seq, uint64_t time)
+{
+    struct raft_shm_event event = {
+        .seq = seq, .type = RAFT_SHM_EVENT_CLUSTER, .data.change = change};
+    raft_shm_set_members(&event, &view.config);
+    report_event(&report, &event, time);
+}
+
+static void set_member(raft_id id, uint32_t flags, uint64_t time)
+{
+    const struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_CLUSTER,
+        .node = id,
+        .data = {.change = RAFT_SHM_CHANGE_MEMBER, .member_now = flags}};
+    report_event(&report, &event, time);
+    assert_true(raft_config_set(&view.config, id, flags));
+}
+
 static int begin(void **state)
 {
     (void)state;
     report_begin(&report, true);
     view = (struct raft_view){.nodes_count = 3, .voters = 3, .quorum = 2};
     raft_config_voters(&view.config, 3);
+    list_members(RAFT_SHM_CHANGE_BEGUN, 1, 1);
     for (uint32_t i = 0; i < 3; i++) {
         view.nodes[i] = (struct raft_view_node){.id = i + 1,
                                                 .slot = i,
@@ -99,8 +120,7 @@ static void a_removed_node_is_no_silent_voter(void **state)
 {
     (void)state;
     trace(3, RAFT_TRACE_ELECTION_STARTED, 0, 1, 5);
-    report.elections.has_changed = true;
-    view.nodes[2].member = 0;
+    set_member(3, 0, 6);
     trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 2, 10);
     raft_timeline_end(&report.timeline, &view, 100);
     struct raft_json *json = elections_json(&report.elections, &view, &report.timeline);
@@ -115,12 +135,11 @@ static void a_removed_node_is_no_silent_voter(void **state)
 /* n3 asks for pre-votes. Then n4 replaces it, and votes for n1 in the same term. */
 static void each_candidacy_has_its_own_voters(void **state)
 {
-    const struct raft_shm_event change = {
-        .type = RAFT_SHM_EVENT_CLUSTER, .node = 4, .data.change = RAFT_SHM_CHANGE_MEMBER};
     (void)state;
     trace(3, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 5);
     process(4, RAFT_SHM_PROCESS_STARTING, 6);
-    report_event(&report, &change, 7);
+    set_member(4, RAFT_MEMBER_VOTER, 7);
+    set_member(3, 0, 7);
     view.nodes[2].id = 4;
     trace(1, RAFT_TRACE_PRE_VOTE_STARTED, 0, 2, 10);
     raft_timeline_end(&report.timeline, &view, 100);
@@ -282,7 +301,8 @@ static void a_long_run_keeps_its_newest_elections(void **state)
                 struct raft_shm_event event = events[j];
                 event.type = RAFT_SHM_EVENT_TRACE;
                 event.node = id;
-                raft_elections_event(&elections, &event, term);
+                raft_reading_event(&report.timeline.reading, &event);
+                raft_elections_event(&elections, &report.timeline.reading, &event, term);
             }
         }
         assert_in_range(elections.count, term < RAFT_ELECTIONS_MAX / 4 ? 2 : RAFT_ELECTIONS_MAX / 2,
@@ -317,7 +337,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(each_candidacy_has_its_own_voters, begin, finish),
-        cmocka_unit_test(a_long_run_keeps_its_newest_elections),
+        cmocka_unit_test_setup_teardown(a_long_run_keeps_its_newest_elections, begin, finish),
         cmocka_unit_test_setup_teardown(test_a_vote_that_does_not_count, begin, finish),
         cmocka_unit_test_setup_teardown(a_removed_node_is_no_silent_voter, begin, finish),
         cmocka_unit_test_setup_teardown(a_win_does_not_count_for_a_candidacy_of_an_earlier_term,

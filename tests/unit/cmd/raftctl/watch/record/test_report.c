@@ -359,9 +359,16 @@ static void after_a_change_of_the_members_no_quorum_is_named(void **state)
            "n6 were down; ongoing']");
 }
 
+#define MEMBERS(n6)                                                                                \
+    {                                                                                              \
+        .count = 3, .ids = {2, 4, 6}, .flags = { RAFT_MEMBER_VOTER, RAFT_MEMBER_VOTER, n6 }        \
+    }
+
 static void a_learner_is_no_voter_of_an_election_before_its_promotion(void **state)
 {
     (void)state;
+    TELL(0, CLUSTER, 0,
+         .data = {.change = RAFT_SHM_CHANGE_BEGUN, .members = MEMBERS(RAFT_MEMBER_LEARNER)});
     TRACE(1, 2, ELECTION_STARTED, .trace.term = 1);
     TELL(2, CLUSTER, 6,
          .data = {.change = RAFT_SHM_CHANGE_MEMBER,
@@ -376,8 +383,9 @@ static void a_learner_is_no_voter_of_an_election_before_its_promotion(void **sta
 static void a_promoted_learner_is_a_voter_before_the_commit(void **state)
 {
     (void)state;
-    TRACE(1, 2, CONFIG_ADOPTED, .trace.index = 5,
-          .data.members = {.count = 1, .ids = {6}, .flags = {RAFT_MEMBER_VOTER}});
+    TELL(0, CLUSTER, 0,
+         .data = {.change = RAFT_SHM_CHANGE_BEGUN, .members = MEMBERS(RAFT_MEMBER_LEARNER)});
+    TRACE(1, 2, CONFIG_ADOPTED, .trace.index = 5, .data.members = MEMBERS(RAFT_MEMBER_VOTER));
     TRACE(2, 2, ELECTION_STARTED, .trace.term = 1);
     TELL(3, CLUSTER, 6,
          .data = {.change = RAFT_SHM_CHANGE_MEMBER,
