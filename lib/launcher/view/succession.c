@@ -761,6 +761,7 @@ static struct raft_failover make_failover(const struct raft_succession *successi
         (succession->thawed_us != 0 && succession->thawed_us >= failover.begin.cluster_us);
     failover.old_leader = succession->leader;
     failover.new_leader = winner;
+    failover.restored = step->reading->restored;
     failover.end = end;
 
     if (failover.timing == RAFT_FAILOVER_UNTIMED) {

@@ -79,6 +79,7 @@ struct raft_failover {
         was_frozen; /* the cluster was, during some of it, so a user may have staged the election */
     struct raft_leadership old_leader;
     struct raft_leadership new_leader;
+    uint64_t restored; /* that of the reading: terms repeat after a restore */
     struct raft_instant begin;
     struct raft_instant end;
     uint64_t duration_us;

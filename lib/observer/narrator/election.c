@@ -517,7 +517,8 @@ const struct raft_failover *raft_election_failover(const struct raft_election_re
     const struct raft_failovers *failovers = &record->timeline->failovers;
     for (size_t i = failovers->count; i > 0 && record->election.won != 0; i--) {
         const struct raft_leadership *winner = &failovers->list[i - 1].new_leader;
-        if (winner->id == record->election.leader && winner->term == record->election.term) {
+        if (winner->id == record->election.leader && winner->term == record->election.term &&
+            failovers->list[i - 1].restored == record->elections->restored) {
             return &failovers->list[i - 1];
         }
     }

@@ -100,6 +100,10 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
     raft_recording_time_event(recording, event);
     raft_recording_member_event(recording, event);
 
+    if (event->data.change == RAFT_SHM_CHANGE_RESTORED) {
+        raft_recording_restore(recording);
+    }
+
     if (event->type == RAFT_SHM_EVENT_PROGRAM && recording->is_simulated) {
         record_print(recording, event);
         return;

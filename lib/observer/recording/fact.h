@@ -37,7 +37,8 @@
     X(EDIT, "edit")     /* by `poke` */                                                            \
     X(PROBED, "probed") /* probes take the place of a node's messages */                           \
     X(CLOCK, "clock")   /* a simulated clock jumps or changes its speed */                         \
-    X(GAP, "gap")       /* the state after missing events */
+    X(GAP, "gap")       /* the state after missing events */                                       \
+    X(RESTORE, "restore")
 
 enum raft_fact_kind {
 #define X(name, text) RAFT_FACT_##name,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Continues a recording after a gap, from a stored state.
+ * Continues a recording after a gap, from a stored state, or after a restore.
  */
 #include <string.h>
 
@@ -113,6 +113,41 @@ void raft_recording_resume(struct raft_recording *recording, const struct raft_a
     recording->has_other_voters |= raft_view_has_unknown_voters(view);
     raft_recording_hide_majorities(recording, raft_config_is_joint(&view->config));
 
+    raft_steps_mark_end(recording);
+    raft_steps_end(recording, recording->count);
+}
+
+void raft_recording_restore(struct raft_recording *recording)
+{
+    raft_steps_end(recording, recording->count);
+    raft_steps_add(recording, &(struct raft_fact){.kind = RAFT_FACT_RESTORE});
+    recording->members = recording->reading.members;
+    recording->config_index = 0;
+    recording->split = 0;
+
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        struct raft_recording_info *info = &recording->infos[i];
+        raft_id id = info->id;
+        *info = (struct raft_recording_info){.id = id,
+                                             .input = recording->count,
+                                             .record = info->record,
+                                             .has_traces = info->has_traces,
+                                             .is_probed = info->is_probed};
+        raft_recording_set_node(recording, id, RAFT_SCENE_DOWN, 0, 0);
+        raft_recording_set(recording, RAFT_RECORDING_TRUNCATE, id, 1);
+        raft_recording_set(recording, RAFT_RECORDING_COMMIT, id, 0);
+        raft_recording_set(recording, RAFT_RECORDING_FROZEN, id, false);
+        raft_recording_set(recording, RAFT_RECORDING_MEMBER, id,
+                           raft_recording_member(&recording->members, id));
+
+        /* Its log is not empty, but unknown until the node shows it. Probes never show it. */
+        if ((recording->present.nodes[i].unknown & RAFT_SHM_POLLED) == 0) {
+            raft_recording_set(recording, RAFT_RECORDING_LATE, id, true);
+        }
+    }
+
+    /* Our own nodes begin with other voters, which only the first win shows. */
+    raft_recording_hide_majorities(recording, !recording->is_of_servers);
     raft_steps_mark_end(recording);
     raft_steps_end(recording, recording->count);
 }

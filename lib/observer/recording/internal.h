@@ -259,6 +259,8 @@ void raft_recording_vanished(struct raft_recording *recording, const struct raft
 /* Adds the step of a gap, which replaces the scene by this state. */
 void raft_recording_resume(struct raft_recording *recording, const struct raft_archive_state *state,
                            uint64_t time);
+/* Adds the step of a restore, after which nothing is known of the nodes' data. */
+void raft_recording_restore(struct raft_recording *recording);
 
 /* logs.c */
 /* Records that a node has started without its entries from `first` on. Skips a user's program. */

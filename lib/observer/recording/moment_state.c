@@ -134,6 +134,7 @@ void raft_moments_capture(struct raft_moments *moments, struct raft_recording *r
     (void)raft_reading_reach(reading, leader != nullptr ? leader : &reading->nodes[0], &reach);
 
     state->seq = moments->seq;
+    state->restored = reading->restored;
     state->members = reach.members;
     state->cuts = reach.cuts;
     state->has_bad_links = false;

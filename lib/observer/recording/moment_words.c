@@ -41,6 +41,11 @@ static void describe_fault(const struct raft_past_moment *moment, struct raft_sp
                                            [RAFT_MOMENT_PAUSED] = {"is paused", "are paused"},
                                            [RAFT_MOMENT_RESUMED] = {"resumes", "resume"},
                                            [RAFT_MOMENT_STARTED] = {"starts", "start"}};
+    if (moment->act == RAFT_MOMENT_RESTORED) {
+        raft_say(speech, "The data is restored from a backup.");
+        return;
+    }
+
     if (moment->act != RAFT_MOMENT_OTHER) {
         raft_say(speech, "%s %s.", name_subjects(moment).text,
                  verbs[moment->act][moment->subjects_count == 1 ? 0 : 1]);
@@ -101,7 +106,7 @@ void raft_moment_describe(const struct raft_past_moment *moment, char *text, siz
         if (moment->change.count > 0) {
             raft_membership_describe(&moment->change, speech);
         } else {
-            raft_say(speech, "%s: %s.", name_subjects(moment).text, moment->text);
+            raft_say(speech, "%s.", moment->text);
         }
         return;
     }

@@ -242,16 +242,31 @@ static void take_told_fault(const struct item *item, const struct raft_shm_event
     }
 }
 
+static void take_restore(const struct item *item)
+{
+    struct raft_moments *moments = item->moments;
+    (void)take_fault(item, RAFT_MOMENT_RESTORED);
+
+    for (size_t i = 0; i < sizeof moments->nodes / sizeof moments->nodes[0]; i++) {
+        moments->nodes[i].missed = (struct raft_last){};
+    }
+}
+
 /* A node may report its log before the supervisor reports that it is up, or after that. */
 static void take_start(const struct item *item, raft_id id)
 {
     struct raft_moments_node *tracked = raft_moments_track(item->moments, id);
-    if (!tracked->has_start) {
-        tracked->has_start = true;
+    const struct raft_scene_node *node = raft_scene_find(&item->recording->present, id);
+
+    /* A sole voter campaigns before either report, so its start is a part of that election. */
+    bool campaigns = is_open(item->moments, RAFT_MOMENT_ELECTION) && node != nullptr &&
+                     node->role == RAFT_SCENE_CANDIDATE;
+    if (!tracked->has_start && !campaigns) {
         add_subject(take_fault(item, RAFT_MOMENT_STARTED), id);
     } else if (item->moments->open != nullptr) {
         extend(item);
     }
+    tracked->has_start = true;
 }
 
 static void take_exit(const struct item *item, const struct raft_shm_event *event)
@@ -438,6 +453,8 @@ void raft_moments_event(struct raft_moments *moments, struct raft_recording *rec
 
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         moments->has_command = true;
+    } else if (event->data.change == RAFT_SHM_CHANGE_RESTORED) {
+        take_restore(&item);
     } else if (event->type == RAFT_SHM_EVENT_PROCESS) {
         take_process(&item, event);
     } else if (event->type == RAFT_SHM_EVENT_FAULT || event->type == RAFT_SHM_EVENT_EDIT) {

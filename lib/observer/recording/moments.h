@@ -32,7 +32,8 @@ enum raft_moment_act {
     RAFT_MOMENT_ENDED,
     RAFT_MOMENT_PAUSED,
     RAFT_MOMENT_RESUMED,
-    RAFT_MOMENT_STARTED
+    RAFT_MOMENT_STARTED,
+    RAFT_MOMENT_RESTORED
 };
 
 /* How the last process of a node has ended. */
@@ -62,7 +63,8 @@ struct raft_moment_node {
 struct raft_moment_state {
     uint64_t real; /* raft_shm_wall() */
     raft_time time;
-    uint64_t seq; /* of the last event */
+    uint64_t seq;      /* of the last event */
+    uint64_t restored; /* that of the reading */
     struct raft_config members;
     struct raft_cuts cuts;
     bool has_bad_links; /* a fault may make links worse; it is not known which ones */

@@ -326,6 +326,11 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
     raft_recording_info(recording, event->node)->was_stopped = false;
     raft_recording_show_act(recording, event);
 
+    /* No other event shows the members of restored data. */
+    if (recording->reading.restored != 0 && !recording->is_of_servers) {
+        raft_recording_info(recording, event->node)->config = raft_shm_members_of(event);
+    }
+
     /* A stalled candidate may count its votes when a later term already has a leader. */
     const struct raft_scene_node *leader = raft_scene_leader(&recording->present);
     if (leader == nullptr || leader->term <= fact.term) {

@@ -18,13 +18,14 @@
 #include <sys/param.h>
 
 #include "base/array.h"
+#include "raft/config.h"
 #include "raft/vote_refusal.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 
 void raft_elections_free(struct raft_elections *elections)
 {
-    free(elections->list);
+    free(elections->all);
     free(elections->nodes);
     *elections = (struct raft_elections){.count = 0};
 }
@@ -174,15 +175,17 @@ static void take_role(struct raft_elections *elections, const struct raft_readin
 static struct raft_candidacy *append_candidacy(struct raft_elections *elections)
 {
     /* The list is bounded, so a long run forgets its older half. */
-    if (elections->count == RAFT_ELECTIONS_MAX) {
-        elections->count /= 2;
+    if (elections->all_count == RAFT_ELECTIONS_MAX) {
+        elections->all_count /= 2;
+        elections->count = MIN(elections->count, elections->all_count);
         elections->has_forgotten = true;
-        memmove(elections->list, elections->list + elections->count,
-                elections->count * sizeof *elections->list);
+        memmove(elections->all, elections->all + elections->all_count,
+                elections->all_count * sizeof *elections->all);
     }
 
-    elections->list = raft_array_reserve(elections->list, &elections->room, elections->count + 1,
-                                         sizeof *elections->list);
+    elections->all = raft_array_reserve(elections->all, &elections->room, elections->all_count + 1,
+                                        sizeof *elections->all);
+    elections->list = &elections->all[elections->all_count++ - elections->count];
     return &elections->list[elections->count++];
 }
 
@@ -229,6 +232,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
     if (has_failed_pre_vote && has_new_trigger) {
         size_t later = (size_t)(&elections->list[--elections->count] - candidacy);
         memmove(candidacy, candidacy + 1, later * sizeof *candidacy);
+        elections->all_count--;
         candidacy = nullptr;
         is_same = false;
     }
@@ -242,6 +246,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
         candidacy = append_candidacy(elections);
         *candidacy = (struct raft_candidacy){.id = event->node,
                                              .term = event->trace.term,
+                                             .restored = elections->restored,
                                              .begin = time,
                                              .former = elections->leader,
                                              .trigger = trigger};
@@ -465,6 +470,13 @@ static void take_win(struct raft_elections *elections, const struct raft_reading
     elections->has_unread |= votes == 0; /* 0: the program's votes could not be read */
     elections->has_timeout = false;
 
+    /* Our own nodes list the members whose votes they have counted. */
+    const struct raft_config members = raft_shm_members_of(event);
+    if (own != nullptr && !reading->is_inferred && members.count > 0) {
+        own->attendance.members = members;
+        own->voters = raft_config_is_joint(&members) ? 0 : voters;
+    }
+
     /* A win names a peer only if a program acts as leader without an election that was seen. */
     if (event->trace.peer != 0) {
         end_or_pause(elections, reading, event->node, time,
@@ -533,6 +545,15 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_re
 {
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
     const struct raft_reading_node *read = raft_reading_find(reading, event->node);
+
+    /* The restored data may be of any term. */
+    if (event->data.change == RAFT_SHM_CHANGE_RESTORED) {
+        elections->restored = event->seq;
+        elections->count = 0;
+        elections->leader = (struct raft_elected){};
+        elections->has_timeout = false;
+        elections->has_changed |= !reading->is_inferred; /* One of our nodes begins alone. */
+    }
 
     /* After lost events, the next timeout may not be the first one. */
     elections->has_timeout |= event->seq > elections->seq + 1;

@@ -86,6 +86,7 @@ enum { RAFT_ELECTIONS_MAX = 2048 }; /* candidacies; then the older half is forgo
 struct raft_candidacy {
     raft_id id;
     raft_term term;
+    uint64_t restored; /* that of raft_elections */
     uint64_t begin;
     uint64_t asked;        /* when its last round of votes or pre-votes began */
     uint64_t end;          /* 0 = it still lasts */
@@ -97,6 +98,7 @@ struct raft_candidacy {
     bool has_requested_votes; /* real votes were asked for: the term had begun */
     bool is_elected;
     bool is_after_change;        /* the members had changed, so its voters are not known */
+    uint32_t voters;             /* as it has reported with its win; 0 = it has not */
     struct raft_last log;        /* its end, as the last voter that refused has reported it */
     struct raft_elected former;  /* the last leader before it began */
     struct raft_trigger trigger; /* has `next` only for the first timeout without a leader */
@@ -109,9 +111,12 @@ struct raft_candidacy {
 };
 
 struct raft_elections {
-    size_t count;
+    size_t all_count;
     size_t room;
-    struct raft_candidacy *list; /* by their beginning */
+    struct raft_candidacy *all; /* owned; by their beginning */
+    uint64_t restored;          /* the seq of the last restore; 0 = none */
+    size_t count;
+    struct raft_candidacy *list; /* those since that restore, in which no term repeats */
     bool has_forgotten;          /* older candidacies were dropped */
     struct raft_elected leader;
     uint64_t seq;     /* of the last event */
@@ -151,6 +156,11 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_re
 /* Events are missing from this time on. */
 void raft_elections_gap(struct raft_elections *elections, uint64_t time);
 void raft_elections_free(struct raft_elections *elections); /* leaves it all 0 */
+
+/* Returns a copy that borrows the candidacies, and lists those from the restore with this seq (0 =
+ * from the beginning) to the next one. */
+struct raft_elections raft_elections_since(const struct raft_elections *elections,
+                                           uint64_t restored);
 
 /* Returns why a candidacy or the time of a leader ended: "killed by signal 9"; "" = it did not. */
 const char *raft_ending_text(const struct raft_ending *ending);

@@ -17,6 +17,21 @@ const struct raft_absent *raft_elections_absence(const struct raft_attendance *a
     return nullptr;
 }
 
+struct raft_elections raft_elections_since(const struct raft_elections *elections,
+                                           uint64_t restored)
+{
+    struct raft_elections part = *elections;
+    part.restored = restored;
+    part.count = 0;
+    for (size_t i = elections->all_count; i-- > 0;) {
+        if (elections->all[i].restored == restored) {
+            part.list = &elections->all[i];
+            part.count++;
+        }
+    }
+    return part;
+}
+
 const struct raft_config *raft_elections_members(const struct raft_elections *elections,
                                                  const struct raft_candidacy *candidacy,
                                                  const struct raft_config *present)
@@ -244,6 +259,12 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
         .candidates = rivals, .given = rival_votes, .most = most, .quorum = voters / 2 + 1};
 
     round->voters = knows_voters ? voters : 0;
+    for (uint32_t i = 0; i < round->count; i++) {
+        if (round->list[i]->voters != 0) {
+            round->voters = round->list[i]->voters;
+        }
+    }
+
     if (is_elected) {
         round->result = RAFT_RESULT_ELECTED;
     } else if (raft_reading_is_split(&tally)) {

@@ -138,8 +138,9 @@ void raft_timeline_free(struct raft_timeline *timeline);
 const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *timeline,
                                                     raft_id id);
 
-/* Returns a node that was seen to lead this term; 0 = none. */
-raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term);
+/* Returns a node that was seen to begin leading this term in [from, to); 0 = none. */
+raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term, uint64_t from,
+                             uint64_t to);
 
 /* Returns the span with the most important state in [from, to). */
 struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_node *node,

@@ -112,14 +112,16 @@ void raft_timeline_add_outages(const struct raft_timeline *timeline,
     raft_json_add_bool(sums, "sees_waiting_writes", is_measured && sees_waits(timeline, list));
 }
 
-raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term)
+raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term, uint64_t from,
+                             uint64_t to)
 {
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         for (uint32_t s = 0; s < node->count; s++) {
             enum raft_timeline_state state = node->spans[s].state;
             bool leads = state == RAFT_TIMELINE_LEADER || state == RAFT_TIMELINE_STALE;
-            if (leads && node->spans[s].term == term) {
+            bool is_inside = node->spans[s].begin >= from && node->spans[s].begin < to;
+            if (leads && is_inside && node->spans[s].term == term) {
                 return node->id;
             }
         }

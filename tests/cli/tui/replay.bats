@@ -19,6 +19,16 @@ teardown() {
   "$raftctl" down >/dev/null 2>&1 || true
 }
 
+# Presses [ until the header has these words.
+go_back_to() {
+  local place
+  until screen_show | sed -n 2p | grep -qE -- "$1"; do
+    place=$(screen_show | sed -nE 's/^ +([0-9]+) of [0-9]+ +Esc.*/\1/p')
+    screen_keys '['
+    screen_until "^ +${place:+$((place - 1))}[0-9]* of [0-9]+ +Esc"
+  done
+}
+
 # The terminal's whole output is searched, because a busy machine may miss a picture on the screen.
 @test "a new leader is replayed without a key, and then the present returns" {
   "$raftctl" up 5 -d
@@ -148,6 +158,26 @@ show_last_step() {
   screen_until 'new only'
   screen_keys '>'
   screen_until 'old: has [23] of 3.*new: has [23] of 3'
+}
+
+@test "the moments on both sides of a restore have their own logs" {
+  "$raftctl" up 3 -d
+  "$raftctl" backup "$BATS_TEST_TMPDIR/backup"
+  "$raftctl" put a 1
+  "$raftctl" restore "$BATS_TEST_TMPDIR/backup" --yes
+  screen_open 120 40 "$quoted top"
+  screen_until 'V Now'
+
+  go_back_to 'data is restored'
+  screen_until 'n1 +down +- +- +- +- '
+  go_back_to ' exit'
+  screen_until 'n[123] .*t[0-9]+■'
+  screen_keys e
+  screen_until 'won. A leader needs 2 of 3'
+
+  "$raftctl" report "$BATS_TEST_TMPDIR/report.html"
+  grep -q 'is restored from a backup' "$BATS_TEST_TMPDIR/report.html"
+  [[ $(grep -c '"fact","loss"' "$BATS_TEST_TMPDIR/report.html") == 0 ]]
 }
 
 # `bin/soak moments` plays longer sequences on more nodes.

@@ -288,8 +288,7 @@ function showCandidate(parent, candidate) {
 }
 
 // spans: those of the candidates and leaders of this term. The pre-vote before it belongs to it.
-function showElection(term, spans, steps, isOpen) {
-  const election = data.elections.find((one) => one.term === term);
+function showElection({ term, election, own: spans }, steps, isOpen) {
   const candidates = election?.candidates ?? [];
   const from = min(...spans.map((span) => span.from), ...candidates.map((one) => one.begin_ms));
   const leaders = spans.filter((span) => span.role === "leader");
@@ -312,20 +311,23 @@ function showElection(term, spans, steps, isOpen) {
   details.open = isOpen;
 }
 
-// A watched cluster may be restored, and then has its terms again: each part has its own.
+// A cluster may be restored, and then has its terms again: each part has its own.
 function showElections(spans, steps) {
   const partOf = (ms) => data.anew_ms.filter((begin) => begin <= ms).length;
-  const terms = new Map(data.elections.map(({ term }) => [`0 ${term}`, { part: 0, term, own: [] }]));
+  const terms = new Map(data.elections.map((election) => {
+    const part = partOf(election.candidates[0].begin_ms);
+    return [`${part} ${election.term}`, { part, term: election.term, election, own: [] }];
+  }));
   for (const span of spans.filter((one) => one.term > 0 && (one.role === "leader" || one.state === "candidate"))) {
     const part = partOf(span.from);
     const key = `${part} ${span.term}`;
     if (part > 0 && span.state === "stale_leader" && !terms.has(key)) continue; // It led in the part before.
-    terms.set(key, { part, term: span.term, own: [...terms.get(key)?.own ?? [], span] });
+    terms.set(key, { ...terms.get(key), part, term: span.term, own: [...terms.get(key)?.own ?? [], span] });
   }
   const list = [...terms.values()].sort((a, b) => a.part - b.part || a.term - b.term);
   if (list.length === 0) add($("elections"), "p", "No election with a known term was recorded.");
   showMost($("elections"), list, 12, (one) =>
-    showElection(one.term, one.own, steps.filter((step) => partOf(step.ms) === one.part), list.indexOf(one) < 2));
+    showElection(one, steps.filter((step) => partOf(step.ms) === one.part), list.indexOf(one) < 2));
 }
 
 /* -- charts */

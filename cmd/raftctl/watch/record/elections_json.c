@@ -191,10 +191,11 @@ static void find_voters(const struct raft_config *members, const struct raft_tim
     }
 }
 
-struct raft_json *elections_json(const struct raft_elections *elections,
-                                 const struct raft_view *view, const struct raft_timeline *timeline)
+/* Adds the terms between two restores, which lasted until `end`. */
+static void add_rounds(struct raft_json *json, const struct raft_elections *elections,
+                       const struct raft_view *view, const struct raft_timeline *timeline,
+                       uint64_t end)
 {
-    struct raft_json *json = raft_json_array();
     uint64_t begin = timeline->begin;
     bool has_unread = elections->has_unread;
 
@@ -224,9 +225,22 @@ struct raft_json *elections_json(const struct raft_elections *elections,
             continue;
         }
 
-        raft_id leader = raft_timeline_leader(timeline, term);
+        raft_id leader = raft_timeline_leader(timeline, term, elections->list[0].begin, end);
         raft_json_add(json, nullptr,
                       describe_round(elections, &round, leader, has_unread, candidates));
+    }
+}
+
+struct raft_json *elections_json(const struct raft_elections *elections,
+                                 const struct raft_view *view, const struct raft_timeline *timeline)
+{
+    struct raft_json *json = raft_json_array();
+    for (size_t next = 0; next < elections->all_count;) {
+        const struct raft_elections part =
+            raft_elections_since(elections, elections->all[next].restored);
+        next += part.count;
+        add_rounds(json, &part, view, timeline,
+                   next < elections->all_count ? elections->all[next].begin : UINT64_MAX);
     }
     return json;
 }

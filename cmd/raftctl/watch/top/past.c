@@ -123,9 +123,15 @@ static void show_logs(const struct top_model *model, const struct raft_moment_st
             continue;
         }
 
-        /* Two logs with an entry of the same index and term are equal up to there. */
         log->state = TOP_LOG_CURRENT;
         log->runs = raft_moment_node(state, node->id)->log;
+
+        /* A restore begins another history, with the same indexes and terms. */
+        if (state->restored != model->timeline.reading.restored) {
+            continue;
+        }
+
+        /* Two logs with an entry of the same index and term are equal up to there. */
         for (uint32_t other = 0; other < model->view.nodes_count; other++) {
             const struct top_log *present = &model->details.logs[model->view.nodes[other].slot];
             bool lacks_terms = log->runs.count > 0 && log->runs.list[0].first > 1;
@@ -217,6 +223,7 @@ const struct top_model *top_past_shown(const struct top_model *model)
     show_logs(model, &moment->after, copy);
 
     uint64_t time = find_unfrozen_time(model, moment->after.real);
+    copy->elections = raft_elections_since(&model->elections, moment->after.restored);
     cut_histories(copy, time);
     cut_rates(copy, time);
     return copy;

@@ -4,9 +4,6 @@
  */
 #include "top/recorder.h"
 
-#include <stdlib.h>
-
-#include "base/assert.h"
 #include "base/units.h"
 #include "top/replay/loader.h"
 
@@ -69,11 +66,8 @@ static void narrate_elections(struct top_recorder *recorder, const struct raft_s
 
         moment->narrated = now;
         if (has_messages) {
-            struct raft_view *view = raft_malloc(sizeof *view);
-            raft_moment_view(&moment->after, &model->view, view);
-            has_messages = top_loader_narrate(shm, model, view, &moment->election,
+            has_messages = top_loader_narrate(shm, model, &moment->after, &moment->election,
                                               &moment->script) != TOP_LOADED_NOTHING;
-            free(view);
         }
     }
 

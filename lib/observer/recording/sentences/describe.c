@@ -81,6 +81,12 @@ static void describe_gap(const struct raft_recording *recording, struct raft_des
     WHY("The picture shows the next known state.");
 }
 
+static void describe_restore(const struct raft_recording *, struct raft_describe *out)
+{
+    SAY("The data of all nodes is restored from a backup.");
+    WHY("Terms and entries from before the restore may be used again.");
+}
+
 /* For a step about logs, says whether it is inferred or incomplete. */
 static void describe_source(const struct raft_recording *recording, struct raft_describe *out)
 {
@@ -138,6 +144,7 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
         [RAFT_FACT_EDIT] = describe_edit,
         [RAFT_FACT_CLOCK] = describe_clock,
         [RAFT_FACT_GAP] = describe_gap,
+        [RAFT_FACT_RESTORE] = describe_restore,
     };
 
     *out = (struct raft_describe){.text = ""};

@@ -287,7 +287,7 @@ static void test_a_node_that_left_makes_room(void **state)
     }
     raft_timeline_event(&timeline, &down, 100);
     (void)become(64, RAFT_ROLE_LEADER, 2, 110);
-    assert_int_equal(raft_timeline_leader(&timeline, 2), 64);
+    assert_int_equal(raft_timeline_leader(&timeline, 2, 0, UINT64_MAX), 64);
     assert_null(raft_timeline_find(&timeline, 7));
     assert_int_equal(raft_timeline_known(&timeline), 100);
     raft_timeline_free(&timeline);

@@ -164,8 +164,8 @@ static void a_new_leader_does_not_get_an_old_term(void **state)
     turn(1, RAFT_ROLE_FOLLOWER, 3, 10);
     add(1, RAFT_SHM_EVENT_LEADER, 0, 1, 3, 20);
     raft_timeline_event(&timeline, &leads, 30);
-    assert_int_equal(raft_timeline_leader(&timeline, 3), 0);
-    assert_int_equal(raft_timeline_leader(&timeline, 0), 1);
+    assert_int_equal(raft_timeline_leader(&timeline, 3, 0, UINT64_MAX), 0);
+    assert_int_equal(raft_timeline_leader(&timeline, 0, 0, UINT64_MAX), 1);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

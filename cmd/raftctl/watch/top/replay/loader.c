@@ -52,7 +52,7 @@ static void keep_flow(void *context, const struct raft_message_flow *flow)
 }
 
 enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_model *model,
-                                   const struct raft_view *view,
+                                   const struct raft_moment_state *state,
                                    const struct raft_timeline_election *election,
                                    struct raft_script *script)
 {
@@ -60,10 +60,19 @@ enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_
     const struct raft_flows_source source = {shm, &model->view, keep_flow, &flows};
     bool is_complete = raft_election_flows_read(election, &source);
 
-    if (is_complete) {
-        const struct raft_election_record record = {
-            *election, view, &model->timeline, &model->elections, flows.count, flows.list};
+    struct raft_election_record record = {*election,         &model->view, &model->timeline,
+                                          &model->elections, flows.count,  flows.list};
+    if (is_complete && state == nullptr) {
         raft_election_narrate(script, &record);
+    } else if (is_complete) {
+        const struct raft_elections elections =
+            raft_elections_since(&model->elections, state->restored);
+        struct raft_view *view = raft_malloc(sizeof *view);
+        raft_moment_view(state, &model->view, view);
+        record.view = view;
+        record.elections = &elections;
+        raft_election_narrate(script, &record);
+        free(view);
     }
 
     free(flows.list);
@@ -77,7 +86,7 @@ enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_
 static bool read_script(const struct top_loader *loader, const struct raft_shm *shm,
                         struct top_model *model)
 {
-    return top_loader_narrate(shm, model, &model->view, &loader->election,
+    return top_loader_narrate(shm, model, nullptr, &loader->election,
                               &model->replay.scripts[RAFT_SCRIPT_ELECTION]) == TOP_LOADED_PART;
 }
 

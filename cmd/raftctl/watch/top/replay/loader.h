@@ -51,9 +51,9 @@ void top_loader_read(struct top_loader *loader, const struct raft_shm *shm,
 enum top_loaded { TOP_LOADED_NOTHING, TOP_LOADED_PART, TOP_LOADED_ALL };
 
 /* Replaces a script by that of an election, unless the rings have lost some of its messages. PART:
- * a later read may find more. `view` has the nodes to draw. */
+ * a later read may find more. `state` has the nodes to draw; nullptr = the present. */
 enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_model *model,
-                                   const struct raft_view *view,
+                                   const struct raft_moment_state *state,
                                    const struct raft_timeline_election *election,
                                    struct raft_script *script);
 

@@ -196,6 +196,22 @@ static void elect_n1(raft_term term, uint64_t time)
     turn(1, RAFT_ROLE_LEADER, term, time);
 }
 
+static void a_term_that_repeats_after_a_restore_has_its_own_election(void **state)
+{
+    (void)state;
+    elect_n1(1, 2);
+    process(1, RAFT_SHM_PROCESS_DOWN, 10);
+    list_members(RAFT_SHM_CHANGE_RESTORED, 20, 20);
+    trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 1, 30);
+    raft_timeline_end(&report.timeline, &view, 100);
+
+    struct raft_json *json = elections_json(&report.elections, &view, &report.timeline);
+    assert_int_equal(raft_json_count(json), 2);
+    assert_string_equal(raft_json_string(raft_json_at(json, 0), "result", ""), "elected");
+    assert_string_equal(raft_json_string(raft_json_at(json, 1), "result", ""), "lost");
+    raft_json_free(&json);
+}
+
 static void a_later_event_is_not_the_end_of_a_leader_that_probes_have_missed(void **state)
 {
     (void)state;
@@ -341,6 +357,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_vote_that_does_not_count, begin, finish),
         cmocka_unit_test_setup_teardown(a_removed_node_is_no_silent_voter, begin, finish),
         cmocka_unit_test_setup_teardown(a_win_does_not_count_for_a_candidacy_of_an_earlier_term,
+                                        begin, finish),
+        cmocka_unit_test_setup_teardown(a_term_that_repeats_after_a_restore_has_its_own_election,
                                         begin, finish),
         cmocka_unit_test_setup_teardown(test_rounds_of_pre_votes, begin, finish),
         cmocka_unit_test_setup_teardown(test_main_events_stay, begin, finish),
