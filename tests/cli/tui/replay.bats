@@ -180,6 +180,23 @@ show_last_step() {
   [[ $(grep -c '"fact","loss"' "$BATS_TEST_TMPDIR/report.html") == 0 ]]
 }
 
+@test "the moments of a stopped cluster's last run can be visited" {
+  "$raftctl" up 3 -d
+  old=$("$raftctl" status leader -o id)
+  "$raftctl" kill "$old" --wait
+  "$raftctl" wait leader --timeout 60
+  "$raftctl" down
+  frame=$("$raftctl" top --previous)
+  [[ $frame == *'run has ended'* ]]
+  screen_open 120 40 "$quoted top --previous"
+  screen_until 'run has ended'
+
+  go_back_to "$old is killed"
+  screen_until '2/3 up .*before the end'
+  screen_keys ']'
+  screen_until 'wins term|campaign'
+}
+
 # `bin/soak moments` plays longer sequences on more nodes.
 @test "the moments of a short random sequence agree with status and log" {
   RAFTCTL_BIN=$raftctl "$BATS_TEST_DIRNAME/../../soak/systems/moments" "$BATS_TEST_TMPDIR/tmux" 1 3

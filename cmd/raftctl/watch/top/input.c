@@ -525,7 +525,7 @@ static bool press_past(struct top_model *model, uint32_t key, const struct top_k
     model->replay.state = TOP_REPLAY_ENDED;
 
     /* The user has chosen the key for a cluster that may look different by now. */
-    if (acts) {
+    if (acts && !model->is_previous) {
         char letter[2];
         snprintf(model->notice, sizeof model->notice,
                  "back in the present; press %s again to act on the cluster",
@@ -554,7 +554,8 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
     } else if (row && row->changes && model->readonly) {
         top_request_expand(model, row, request->text, sizeof request->text);
         top_request_refuse(model, row->command ? request->text : row->help,
-                           "not run: --readonly disables this key");
+                           model->is_previous ? "not run: this run has ended"
+                                              : "not run: --readonly disables this key");
     } else if (row && (!needs_node(row) || top_model_selected(model))) {
         model->has_used_tags |= acts_on_tags(row);
         run_action(model, row, key, request);

@@ -126,8 +126,9 @@ static void add_modes(const struct top_model *model, int sides_width, struct sum
 {
     const struct raft_view *view = &model->view;
     if (model->past.moment != nullptr) {
-        add_piece(summary, RANK_ALARM, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " %s ago ",
-                  raft_duration_show(model->past.age_ns / NS_PER_US, RAFT_DURATION_UPTIME).text);
+        add_piece(summary, RANK_ALARM, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " %s %s ",
+                  raft_duration_show(model->past.age_ns / NS_PER_US, RAFT_DURATION_UPTIME).text,
+                  model->is_previous ? "before the end" : "ago");
     }
     if (view->frozen) {
         add_piece(summary, RANK_MODE, TOP_CYAN | TOP_BOLD | TOP_REVERSE, " FROZEN ");

@@ -89,10 +89,11 @@ struct top_model {
     /* The cluster. */
     char name[RAFT_CLUSTER_NAME_MAX + 1]; /* from the command line */
     bool gone;                            /* there is no status table: the cluster is down */
-    bool is_deleted;                      /* it is gone, and so are its files */
-    uint64_t real;                        /* raft_shm_wall() of the last update */
-    bool is_in_gap;                       /* events are missing, and no state has followed */
-    uint64_t frozen_total;                /* ns of earlier freezes; left out of the timeline */
+    bool is_previous;      /* it is gone, and the model has the record of its last run */
+    bool is_deleted;       /* it is gone, and so are its files */
+    uint64_t real;         /* raft_shm_wall() of the last update */
+    bool is_in_gap;        /* events are missing, and no state has followed */
+    uint64_t frozen_total; /* ns of earlier freezes; left out of the timeline */
     uint64_t frozen_since; /* when it was frozen, raft_shm_wall(); 0 = time goes on */
     struct raft_view view;
     struct raft_timeline timeline; /* its time stops while the cluster is frozen */

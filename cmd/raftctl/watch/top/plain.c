@@ -80,5 +80,5 @@ int top_plain_run(const struct top_source *source, struct top_model *model, stru
         }
     }
 
-    return model->gone ? EXIT_NOT_RUNNING : EXIT_DONE;
+    return model->gone && !model->is_previous ? EXIT_NOT_RUNNING : EXIT_DONE;
 }

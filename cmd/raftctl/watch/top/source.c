@@ -29,6 +29,23 @@ static void list_gap(struct top_model *model, const struct raft_archive_gap *gap
     top_eventlog_add(&model->log, &line);
 }
 
+void top_source_take(struct top_model *model, const struct raft_archive_item *item)
+{
+    if (item->is_in_gap) {
+        /* Events after it are missing, so it is only listed and changes no state. */
+        top_eventlog_add(&model->log, &item->event);
+    } else if (item->kind == RAFT_ARCHIVE_EVENT) {
+        top_model_event(model, &item->event);
+    } else if (item->kind == RAFT_ARCHIVE_GAP) {
+        list_gap(model, &item->gap);
+        top_model_gap(model);
+    } else if (item->kind == RAFT_ARCHIVE_COMMIT) {
+        top_rates_recall(&model->rates, item->real / NS_PER_MS, item->commit);
+    } else if (item->is_after_gap) {
+        top_model_resume(model, item->state, item->real);
+    }
+}
+
 void top_source_read(const struct raft_shm *shm, struct raft_archive *archive,
                      struct top_model *model)
 {
@@ -41,19 +58,7 @@ void top_source_read(const struct raft_shm *shm, struct raft_archive *archive,
      * the screen. */
     while (raft_archive_cursor(archive).next <= model->view.seq + NEWER_EVENTS &&
            raft_archive_next(archive, &item)) {
-        if (item.is_in_gap) {
-            /* Events after it are missing, so it is only listed and changes no state. */
-            top_eventlog_add(&model->log, &item.event);
-        } else if (item.kind == RAFT_ARCHIVE_EVENT) {
-            top_model_event(model, &item.event);
-        } else if (item.kind == RAFT_ARCHIVE_GAP) {
-            list_gap(model, &item.gap);
-            top_model_gap(model);
-        } else if (item.kind == RAFT_ARCHIVE_COMMIT) {
-            top_rates_recall(&model->rates, item.real / NS_PER_MS, item.commit);
-        } else if (item.is_after_gap) {
-            top_model_resume(model, item.state, item.real);
-        }
+        top_source_take(model, &item);
     }
 }
 

@@ -77,6 +77,9 @@ struct top_source {
     size_t (*fds)(void *context, struct pollfd fds[TOP_SOURCE_FDS]);
 };
 
+/* Adds an item of the run's record to the model. */
+void top_source_take(struct top_model *model, const struct raft_archive_item *item);
+
 /* Reads the view and the new events of a status table into the model. */
 void top_source_read(const struct raft_shm *shm, struct raft_archive *archive,
                      struct top_model *model);

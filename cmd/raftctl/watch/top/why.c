@@ -337,7 +337,9 @@ static void advise(const struct top_model *model, enum raft_reason_kind kind, st
 
 static void explain_gone(const struct top_model *model, struct top_why *why)
 {
-    if (!raft_view_is_connected(&model->view)) {
+    if (model->is_previous) {
+        set_text(why, TOP_BOLD, "This run has ended.", "Press [ to go back through it.");
+    } else if (!raft_view_is_connected(&model->view)) {
         set_text(why, TOP_RED, "The cluster is not running.", "");
         snprintf(why->more, sizeof why->more, "Start it with: raftctl -c %s up", model->name);
     } else {
