@@ -181,6 +181,17 @@ PYTHON
   assert_output --partial '[3,3]'
 }
 
+@test "the recording goes on after a restore, with the voters of the restored data" {
+  cluster_up 3
+  raftctl backup "$RAFTCTL_HOME/backup"
+  start_web
+  raftctl restore "$RAFTCTL_HOME/backup" --yes
+  run -0 wait_for_line '"fact","restore"'
+  assert_output --partial restore
+  run -0 wait_for_line '1 of 1 votes'
+  assert_output --partial '1 of 1 votes'
+}
+
 @test "a change of the members is not told again after its commit" {
   unset RAFTCTL_CLUSTER
   raftctl lab 9
