@@ -2,8 +2,6 @@
 /* Collects the entries of the project that nodes have missed, and suggests them (link_hint.h). */
 #include "project/link_hint.h"
 
-#include <ctype.h>
-#include <glob.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,12 +10,10 @@
 
 #include "base/assert.h"
 #include "base/file.h"
-#include "base/quote.h"
-#include "base/words.h"
+#include "project/link_clues.h"
 #include "project/path_hint.h"
-#include "spec/recipe_placeholders.h"
 
-enum { NAME_BYTES = RAFT_PROJECT_NAMES_BYTES, PATTERN_BYTES = 2 * PATH_MAX + 8 * NAME_BYTES };
+enum { NAME_BYTES = RAFT_PROJECT_NAMES_BYTES };
 
 /* The names of a recipe are relative to its file. That of a stored cluster is in no project. */
 static void find_project(const struct link_hint *hint, char folder[PATH_MAX])
@@ -49,96 +45,12 @@ void link_hint_init(struct link_hint *hint, const struct call *call, const struc
     }
 }
 
-/* -- paths ------------------------------------------------------------------------------------- */
-
-static bool has_path(const struct link_hint_paths *paths, const char *path)
-{
-    for (uint32_t i = 0; i < paths->count; i++) {
-        if (strcmp(paths->list[i], path) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void add_path(struct link_hint_paths *paths, const char *path)
-{
-    bool fits = paths->count < LINK_HINT_PATHS && strlen(path) < LINK_HINT_PATH_BYTES;
-    if (fits && !has_path(paths, path)) {
-        memcpy(paths->list[paths->count++], path, strlen(path) + 1);
-    }
-}
-
 static bool exists(const char *folder, const char *name)
 {
     char path[PATH_MAX];
     struct stat about;
     raft_text_format(path, sizeof path, "%s/%s", folder, name);
     return lstat(path, &about) == 0;
-}
-
-static void add_literal(char pattern[PATTERN_BYTES], char letter)
-{
-    append(pattern, PATTERN_BYTES, strchr("\\*?[", letter) != nullptr ? "\\%c" : "%c", letter);
-}
-
-/* The nodes differ only in numbers. So if n1 needs node1.json, the others need their own. */
-static void write_pattern(const char *project, const char *name, char pattern[PATTERN_BYTES])
-{
-    pattern[0] = 0;
-    for (const char *at = project; *at != 0; at++) {
-        add_literal(pattern, *at);
-    }
-    append(pattern, PATTERN_BYTES, "/");
-
-    for (const char *at = name; *at != 0;) {
-        const struct raft_placeholder word = raft_recipe_placeholder_read(name, at);
-        size_t bytes = word.kind == RAFT_WORD_OF_NODE ? word.bytes : strspn(at, "0123456789");
-        if (bytes > 0) {
-            append(pattern, PATTERN_BYTES, "[0-9]*");
-            at += bytes;
-        } else {
-            add_literal(pattern, *at++);
-        }
-    }
-}
-
-/* The pattern [0-9]* also matches letters after the first digit, which this excludes. */
-static bool differs_in_numbers(const char *path, const char *name)
-{
-    while (*name != 0) {
-        const struct raft_placeholder word = raft_recipe_placeholder_read(name, name);
-        size_t bytes = word.kind == RAFT_WORD_OF_NODE ? word.bytes : strspn(name, "0123456789");
-        if (bytes > 0) {
-            path += strspn(path, "0123456789");
-            name += bytes;
-        } else if (*path++ != *name++) {
-            return false;
-        }
-    }
-    return *path == 0;
-}
-
-/* Adds the entries of the project that this path stands for, for any node. */
-static void add_matches(const char *project, const char *path, struct link_hint_paths *paths)
-{
-    char name[NAME_BYTES];
-    char pattern[PATTERN_BYTES];
-    if (!raft_project_links_clean(path, name)) {
-        return;
-    }
-    write_pattern(project, name, pattern);
-
-    glob_t found;
-    if (glob(pattern, 0, nullptr, &found) == 0) {
-        for (size_t i = 0; i < found.gl_pathc; i++) {
-            const char *match = found.gl_pathv[i] + strlen(project) + 1;
-            if (differs_in_numbers(match, name)) {
-                add_path(paths, match);
-            }
-        }
-    }
-    globfree(&found);
 }
 
 /* Notes a path and the directories above it. The project may have the files of more nodes than have
@@ -152,7 +64,7 @@ static void note_write(struct link_hint *hint, const char *path)
 
     for (char *end = name + strlen(name); end != nullptr; end = strrchr(name, '/')) {
         *end = 0;
-        add_matches(hint->project, name, &hint->written);
+        link_paths_add_matches(hint->project, name, &hint->written);
     }
 }
 
@@ -166,86 +78,13 @@ void link_hint_note(void *context, const char *path, bool is_write)
     if (is_write) {
         note_write(hint, path);
     } else if (exists(hint->project, path)) {
-        add_matches(hint->project, path, &hint->missed);
+        link_paths_add_matches(hint->project, path, &hint->missed);
     }
 }
-
-/* -- errors and the command line --------------------------------------------------------------- */
-
-/* An error may name a file by its full path in the directory of a node. */
-static const char *skip_node_folder(const struct link_hint *hint, const char *word)
-{
-    for (uint32_t i = 0; hint->has_folders && i < hint->spec->nodes_count; i++) {
-        char folder[PATH_MAX];
-        raft_paths_node_data(&hint->call->paths, hint->spec->nodes[i].id, folder, sizeof folder);
-        if (raft_text_starts_with(word, folder) && word[strlen(folder)] == '/') {
-            return word + strlen(folder) + 1;
-        }
-    }
-    return word;
-}
-
-/* Python lists a directory instead of looking for a module's file, and its error names the module.
- */
-static void add_module(const struct link_hint *hint, const char *word,
-                       struct link_hint_paths *paths)
-{
-    char file[NAME_BYTES];
-    raft_text_format(file, sizeof file, "%s.py", word);
-    add_matches(hint->project, file, paths);
-}
-
-/* Indented lines belong to a stack trace, and quote the program's source. */
-static void add_errors(const struct link_hint *hint, const char *errors,
-                       struct link_hint_paths *paths)
-{
-    char *copy = raft_strdup(errors);
-    for (char *lines = copy, *line; (line = strsep(&lines, "\n")) != nullptr;) {
-        if (isspace((unsigned char)line[0])) {
-            continue;
-        }
-
-        bool names_module = strstr(line, "No module named ") != nullptr;
-        for (const char *word; (word = strsep(&line, " \t'\"`:;,=()[]{}")) != nullptr;) {
-            add_matches(hint->project, skip_node_folder(hint, word), paths);
-            if (names_module) {
-                add_module(hint, word, paths);
-            }
-        }
-    }
-    free(copy);
-}
-
-/* A path may be the value in --conf=DIR, or an element of a list such as out:lib. */
-static void add_argument(const struct link_hint *hint, const char *argument,
-                         struct link_hint_paths *paths)
-{
-    const char *equals = strchr(argument, '=');
-    char *copy = raft_strdup(equals != nullptr ? equals + 1 : argument);
-    for (char *rest = copy, *part; (part = strsep(&rest, ":")) != nullptr;) {
-        part[strcspn(part, "*")] = 0;
-        add_matches(hint->project, part, paths);
-    }
-    free(copy);
-}
-
-/* The stored line is read, in which an argument that is a file has its full path already. */
-static void add_command_line(const struct link_hint *hint, struct link_hint_paths *paths)
-{
-    struct raft_words words;
-    if (path_hint_split_program(hint->call, hint->spec, &words)) {
-        for (size_t i = 1; i < words.count; i++) {
-            add_argument(hint, words.words[i], paths);
-        }
-    }
-    raft_words_finish(&words);
-}
-
-/* -- the hint ---------------------------------------------------------------------------------- */
 
 static bool may_be_written(const struct link_hint *hint, const char *path)
 {
-    if (hint->written.count == LINK_HINT_PATHS || has_path(&hint->written, path)) {
+    if (hint->written.count == LINK_PATHS_MAX || link_paths_has(&hint->written, path)) {
         return true;
     }
 
@@ -260,7 +99,7 @@ static bool may_be_written(const struct link_hint *hint, const char *path)
 }
 
 /* Adds those of the paths that may be linked. Returns whether any is new. */
-static bool add_links(const struct link_hint *hint, const struct link_hint_paths *paths,
+static bool add_links(const struct link_hint *hint, const struct link_paths *paths,
                       struct raft_project_links *links)
 {
     bool has_new = false;
@@ -290,15 +129,15 @@ bool link_hint_has_missed(const struct link_hint *hint)
 static bool choose_links(const struct link_hint *hint, const char *errors,
                          struct raft_project_links *links)
 {
-    struct link_hint_paths *paths = raft_malloc(sizeof *paths);
+    struct link_paths *paths = raft_malloc(sizeof *paths);
     *paths = hint->missed;
-    add_errors(hint, errors, paths);
+    link_clues_add_errors(hint, errors, paths);
     bool is_found = add_links(hint, paths, links);
 
     /* An argument is a weaker sign: it may name a directory for the data of each node. */
     if (!is_found) {
         paths->count = 0;
-        add_command_line(hint, paths);
+        link_clues_add_command_line(hint, paths);
         is_found = add_links(hint, paths, links);
     }
 

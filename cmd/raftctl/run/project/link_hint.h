@@ -11,23 +11,16 @@
 #define RAFTCTL_LINK_HINT_H
 
 #include "command/command.h"
+#include "project/link_paths.h"
 #include "spec/spec.h"
-
-enum { LINK_HINT_PATHS = 128, LINK_HINT_PATH_BYTES = 256 };
-
-/* Clean paths that exist in the project. */
-struct link_hint_paths {
-    uint32_t count;
-    char list[LINK_HINT_PATHS][LINK_HINT_PATH_BYTES];
-};
 
 struct link_hint {
     const struct call *call;
     const struct raft_spec *spec; /* nullptr = the program is only on the command line */
     char project[PATH_MAX];       /* "" = no link can help */
     bool has_folders;             /* the nodes are those of the call's cluster, on disk */
-    struct link_hint_paths missed;
-    struct link_hint_paths written; /* also the directories above a written file */
+    struct link_paths missed;
+    struct link_paths written; /* also the directories above a written file */
 };
 
 /* The call and the spec are borrowed. */

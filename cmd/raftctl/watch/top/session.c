@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Collects the commands that were run in the dashboard as a script for `raftctl run`. A command
- * line has one or more steps, separated by "; ". Each step becomes a line of the script.
+ * Collects the commands that were run in the dashboard as a script for `raftctl run`.
  */
 #include "top/session.h"
 
@@ -15,95 +14,15 @@
 #include "control/exits.h"
 #include "output/new_file.h"
 #include "top/actions.h"
+#include "top/session_steps.h"
 
 enum { ROOM_MIN = 2048 }; /* for one more line, with every character escaped */
-
-/* In a script \ and $ are special except in single quotes, and # begins a comment. */
-static bool needs_escape(char character, char quote)
-{
-    return quote != '\'' &&
-           (character == '\\' || character == '$' || (character == '#' && quote == 0));
-}
-
-static bool ends_step(const char *at)
-{
-    return at[0] == '\0' || (at[0] == ';' && (at[1] == ' ' || at[1] == '\0'));
-}
-
-/* Returns the length of the name of this node, such as n3, if it stands at this place of a step.
- * Else 0. Keys and values are no names, nor are the ends of a range such as n1-n3. */
-static size_t match_node(const char *step, const char *at, raft_id id)
-{
-    char name[16];
-    char verb[16];
-    size_t bytes = (size_t)snprintf(name, sizeof name, "n%u", id);
-    if (at == step || !raft_text_starts_with(at, name)) {
-        return 0;
-    }
-
-    snprintf(verb, sizeof verb, "%.*s", (int)strcspn(step, " "), step);
-    const struct command *command = command_find(verb);
-
-    /* The arguments of a client's command are data, except for the node after --at or --via. */
-    bool is_data = command != nullptr && command->app != nullptr &&
-                   !(at - step > 5 && (raft_text_starts_with(at - 5, "--at ") ||
-                                       raft_text_starts_with(at - 6, "--via ")));
-
-    /* In a link such as n1-n2, a dash separates two nodes. Elsewhere it makes a range. */
-    bool has_links = command == &command_link || raft_text_starts_with(step, "partition cut ");
-    const char *borders = has_links ? " ,;:>=!-" : " ,;:>=!";
-    bool is_word = strchr(borders, at[-1]) != nullptr && strchr(borders, at[bytes]) != nullptr;
-    return is_word && !is_data ? bytes : 0;
-}
-
-/* Writes the variable for a former leader that is named here. Returns the length of the name. */
-static size_t add_variable(struct top_session *session, const char *step, const char *at)
-{
-    /* The newest variable is tried first, because a node may have led several times. */
-    for (uint32_t i = session->leaders_count; i > 0; i--) {
-        size_t bytes = match_node(step, at, session->leaders[i - 1]);
-        if (bytes > 0) {
-            raft_text_append(session->text, sizeof session->text, "$leader%u", i);
-            return bytes;
-        }
-    }
-    return 0;
-}
-
-static const struct fault_verb {
-    const char *words;
-    bool ends_leader;
-} fault_verbs[] = {{"kill ", true},
-                   {"stop ", true},
-                   {"restart ", true},
-                   {"pause ", true},
-                   {"partition isolate ", true},
-                   {"partition ", false},
-                   {"link ", false}};
-
-/* Returns the first fault of a line that names this leader, or nullptr. */
-static const struct fault_verb *find_fault(const char *line, raft_id id)
-{
-    const char *step = line;
-    for (const char *at = line; *at != '\0'; at++) {
-        if (ends_step(at) || (at == step && *at == ' ')) {
-            step = at + 1;
-        }
-
-        bool is_named = at > step && (match_node(step, at, id) > 0 || strcmp(at, " leader") == 0);
-        for (size_t i = 0; is_named && i < sizeof fault_verbs / sizeof fault_verbs[0]; i++) {
-            if (raft_text_starts_with(step, fault_verbs[i].words)) {
-                return &fault_verbs[i];
-            }
-        }
-    }
-    return nullptr;
-}
 
 /* A line begins. If a leader was elected since the last one, the script waits too. */
 static void begin_line(struct top_session *session, const char *line, const struct raft_view *view)
 {
-    const struct fault_verb *fault = view->leader != 0 ? find_fault(line, view->leader) : nullptr;
+    const struct top_fault_verb *fault =
+        view->leader != 0 ? top_session_find_fault(line, view->leader) : nullptr;
     bool was_elected = session->count > 0 && view->term > session->term && view->leader != 0;
 
     if (was_elected || fault != nullptr) {
@@ -120,69 +39,6 @@ static void begin_line(struct top_session *session, const char *line, const stru
     }
 
     session->term = view->term;
-}
-
-/* Returns the quote that is open after this character; 0 = none. */
-static char follow_quote(char quote, char character)
-{
-    if (quote == 0 && (character == '\'' || character == '"')) {
-        return character;
-    }
-
-    if (character == quote) {
-        return 0;
-    }
-    return quote;
-}
-
-/* Writes one step in the syntax of a script, and returns where the step ends. */
-static const char *add_step(struct top_session *session, const char *step)
-{
-    const char *at = step;
-    char quote = 0;
-    while (*at != '\0') {
-        if (quote == 0 && ends_step(at)) {
-            break;
-        }
-
-        /* A script does not expand a variable in single quotes. */
-        size_t name_bytes = quote != '\'' ? add_variable(session, step, at) : 0;
-        if (name_bytes > 0) {
-            at += name_bytes;
-            continue;
-        }
-
-        quote = follow_quote(quote, *at);
-        raft_text_append(session->text, sizeof session->text, "%s%c",
-                         needs_escape(*at, quote) ? "\\" : "", *at);
-        at++;
-    }
-
-    return at;
-}
-
-/* Skips the blanks and semicolons between two steps. */
-static const char *find_next_step(const char *at)
-{
-    while (*at == ' ' || *at == '\t' || (*at == ';' && ends_step(at))) {
-        at++;
-    }
-    return at;
-}
-
-/* Writes one line for each of the first `count` steps of a command line: "kill n3; start n3". If
- * the last of them has failed, it begins with "! ". */
-static void add_steps(struct top_session *session, const char *line, size_t count, bool has_failed)
-{
-    const char *at = line;
-    for (size_t i = 1; i <= count; i++) {
-        if (has_failed && i == count) {
-            raft_text_append(session->text, sizeof session->text, "! ");
-        }
-
-        at = add_step(session, find_next_step(at));
-        raft_text_append(session->text, sizeof session->text, "\n");
-    }
 }
 
 /* Returns "heal --newest" for a line that has healed the newest fault by its id, as the key u does.
@@ -248,9 +104,9 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
         }
 
         if (outcome->exit_code != EXIT_DONE) {
-            add_steps(session, line, count, !is_interrupted);
+            top_session_add_steps(session, line, count, !is_interrupted);
         } else if (!add_if_topic_creation(session, line)) {
-            add_steps(session, replace_fault_id(outcome, model), count, false);
+            top_session_add_steps(session, replace_fault_id(outcome, model), count, false);
         }
 
         /* "!" alone does not accept a mistyped line. */

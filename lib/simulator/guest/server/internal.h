@@ -7,6 +7,7 @@
  *     node.c       is the kind of node
  *     network.c    passes frames between the nodes, and carrier.c makes packets of those of TCP
  *     steps.c      runs the recipe, and calls.c carries its requests over connections
+ *     source.c     chooses where the state of a node comes from
  *     traffic.c    reads the messages of any server, and etcd.c those of etcd
  *     checks.c     compares the nodes, and says what was not checked
  *     replicas.c   compares their state machines
@@ -164,6 +165,13 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
 raft_time raft_guest_calls_due(const struct raft_guest_node *node);
 /* Gives up the calls whose time is over, or all of a node that is down. */
 void raft_guest_calls_expire(struct raft_guest_node *node);
+
+/* source.c */
+enum raft_guest_source raft_guest_source_choose(const struct raft_guest *guest);
+void raft_guest_source_start(struct raft_guest_node *node);
+/* Call it after each output of a node. */
+void raft_guest_source_judge(struct raft_guest *guest);
+void raft_guest_source_status(const struct raft_node *base, struct raft_node_status *status);
 
 /* steps.c */
 void raft_guest_submit(struct raft_node *base, const struct raft_session_name *name,

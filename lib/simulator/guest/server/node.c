@@ -13,7 +13,6 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "guest/server/internal.h"
-#include "raft/known.h"
 
 /* The send buffer of a socket, and its receive buffer. Over Ethernet, Linux begins with a little
  * more than both together. Loopback holds megabytes, which no run would fill. */
@@ -29,14 +28,10 @@ void raft_guest_servers_begin(struct raft_guest *guest)
     guest->nodes.messages = raft_guest_find_messages;
     servers->server = guest->server;
     servers->cluster = raft_guest_find_cluster(guest->server, nodes, &servers->failure);
-    servers->source = guest->server->abilities.source;
+    servers->source = raft_guest_source_choose(guest);
     servers->is_set_up =
         !guest->server->abilities.has_setup || guest->server->recipe.setup.count == 0;
 
-    /* A single etcd sends no messages. */
-    if (servers->source == RAFT_GUEST_ETCD && nodes == 1) {
-        servers->source = RAFT_GUEST_PROBES;
-    }
     servers->carrier = raft_guest_create_carrier(guest);
 }
 
@@ -70,9 +65,7 @@ static void take_output(struct raft_guest_node *node, const struct raft_virtual_
         raft_guest_probes_take_line(node, output->line);
     }
 
-    if (guest->servers->source == RAFT_GUEST_ETCD) {
-        raft_guest_judge(guest);
-    }
+    raft_guest_source_judge(guest);
 }
 
 static raft_time find_turn(const struct raft_guest_node *node)
@@ -120,35 +113,6 @@ static void receive(void *base, const struct raft_packet *packet, const struct r
 
 /* -- lives ------------------------------------------------------------------------------------- */
 
-/* No message shows that a single node leads, but only a leader can answer requests. */
-static bool leads_unseen(const struct raft_guest_node *node)
-{
-    const struct raft_guest *guest = node->guest;
-    return raft_sim_nodes(guest->sim) == 1 && guest->servers->source == RAFT_GUEST_TRAFFIC &&
-           !guest->nodes.lacks_requests;
-}
-
-static void start_reading(struct raft_guest_node *node)
-{
-    struct raft_adapter *adapter = &node->adapter;
-    enum raft_guest_source source = node->guest->servers->source;
-    raft_guest_steps_start(node);
-
-    if (source == RAFT_GUEST_TRAFFIC || raft_guest_recipe_of(node)->taps_traffic) {
-        raft_guest_traffic_start(node);
-    } else if (source == RAFT_GUEST_ETCD) {
-        const struct raft_program_promise promised = adapter->promised;
-        adapter->has_restarted = promised.term != 0;
-        raft_facts_restart(adapter->facts, &promised, adapter->now);
-    }
-
-    for (struct raft_node_observer *o = adapter->base.observers; o != nullptr; o = o->next) {
-        if (o->role != nullptr && leads_unseen(node)) {
-            o->role(o->context, RAFT_ROLE_FOLLOWER, RAFT_ROLE_LEADER, 0);
-        }
-    }
-}
-
 static enum raft_error start(struct raft_node *base, raft_time now)
 {
     struct raft_guest_node *node = (struct raft_guest_node *)base;
@@ -163,7 +127,7 @@ static enum raft_error start(struct raft_node *base, raft_time now)
         return RAFT_OK;
     }
 
-    start_reading(node);
+    raft_guest_source_start(node);
     life.command = servers->cluster->commands[node->adapter.id - 1];
     life.host = servers->cluster->hosts[node->adapter.id - 1];
     life.buffer_bytes = BUFFER_BYTES;
@@ -194,24 +158,6 @@ static void destroy(struct raft_node *base)
     }
 }
 
-static void read_status(const struct raft_node *base, struct raft_node_status *status)
-{
-    const struct raft_guest_node *node = (const struct raft_guest_node *)base;
-    const struct raft_guest_host *host = raft_guest_host_of(node);
-
-    *status = (struct raft_node_status){
-        .core = {.id = node->adapter.id, .config = node->adapter.options.config},
-        .unknown = RAFT_KNOWN_ALL};
-
-    if (node->guest->servers->source == RAFT_GUEST_PROBES) {
-        raft_guest_probes_status(node, status);
-    } else if (host->traffic.state != nullptr && !leads_unseen(node)) {
-        raft_traffic_node_status(&host->traffic, node->adapter.now, status);
-    } else {
-        raft_adapter_status(base, status);
-    }
-}
-
 const struct raft_node_kind raft_guest_server_kind = {
     .create = raft_guest_create_node,
     .start = start,
@@ -221,7 +167,7 @@ const struct raft_node_kind raft_guest_server_kind = {
     .run = run,
     .receive = receive,
     .submit = raft_guest_submit,
-    .status = read_status,
+    .status = raft_guest_source_status,
     .transfer = raft_guest_transfer,
     .snapshot = raft_guest_snapshot,
     .tail = raft_adapter_tail,
