@@ -9,7 +9,7 @@ static void test_waiting_persists_become_one_write(void **state)
 {
     (void)state;
     gate.is_gated = true;
-    raft_server_log_start(thread);
+    assert_true(raft_server_log_start(thread));
     submit(1);
     wait_until_asked();
     for (uint64_t seq = 2; seq <= 11; seq++) {
@@ -31,7 +31,7 @@ static void test_waiting_persists_become_one_write(void **state)
 static void test_persists_of_one_turn_become_one_write(void **state)
 {
     (void)state;
-    raft_server_log_start(thread);
+    assert_true(raft_server_log_start(thread));
     raft_server_log_gather(thread);
     for (uint64_t seq = 1; seq <= 5; seq++) {
         submit(seq);
@@ -47,7 +47,7 @@ static void test_persists_of_one_turn_become_one_write(void **state)
 static void test_completions_come_in_order(void **state)
 {
     (void)state;
-    raft_server_log_start(thread);
+    assert_true(raft_server_log_start(thread));
     for (uint64_t seq = 1; seq <= 10000; seq++) {
         submit(seq);
     }
@@ -62,7 +62,7 @@ static void test_a_read_sees_every_write_before_it(void **state)
 {
     (void)state;
     gate.is_gated = true;
-    raft_server_log_start(thread);
+    assert_true(raft_server_log_start(thread));
     submit(1);
     wait_until_asked();
     submit(2);
@@ -90,7 +90,7 @@ static void test_a_full_disk_is_retried(void **state)
     atomic_store(&gate.error, RAFT_FULL);
     submit(1);
     submit(2);
-    raft_server_log_start(thread);
+    assert_true(raft_server_log_start(thread));
     wait_for('g', 0);
     assert_int_equal(raft_server_log_work(thread), RAFT_SERVER_LACKS_SPACE);
     while (atomic_load(&gate.tries) < 3) {
@@ -117,7 +117,7 @@ static void test_a_term_and_a_snapshot_overtake_a_write_that_waits(void **state)
     atomic_store(&gate.error, RAFT_FULL);
     submit(1);
     submit(2);
-    raft_server_log_start(thread);
+    assert_true(raft_server_log_start(thread));
     wait_for('t', 2);
     assert_int_equal(gate.term, 2);
 
@@ -145,7 +145,7 @@ static void test_any_other_error_ends_the_thread(void **state)
         uint32_t tries = atomic_load(&gate.tries);
         atomic_store(&gate.error, (int)errors[i]);
         submit(1);
-        raft_server_log_start(thread);
+        assert_true(raft_server_log_start(thread));
         wait_for('f', errors[i]);
         submit(2);
         assert_int_equal(told_count, 1);
@@ -158,7 +158,7 @@ static void test_the_thread_can_end_while_the_disk_is_full(void **state)
     (void)state;
     atomic_store(&gate.error, RAFT_FULL);
     submit(1);
-    raft_server_log_start(thread);
+    assert_true(raft_server_log_start(thread));
     wait_for('g', 0);
     raft_server_log_free(&thread);
     assert_int_equal(told_count, 1);
@@ -180,7 +180,7 @@ static void test_only_written_persists_are_reported(void **state)
     for (uint64_t seq = 1; seq <= 300; seq++) {
         submit(seq);
     }
-    raft_server_log_start(thread);
+    assert_true(raft_server_log_start(thread));
     wait_for('p', 300);
     assert_true(told_count == 2 && told[0].number == 256);
     assert_true(gate.sizes[0] == 256 && gate.sizes[1] == 44);
