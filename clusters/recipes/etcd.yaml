@@ -36,6 +36,19 @@ cas:
   differs: .responses.0.response_range.count
   missing: '"response_range":\{"header":\{[^}]*\}\}'
 transfer: {http: 'POST {port2}/v3/maintenance/transfer-leadership', body: '{"targetID":"{to.self}"}', ok: '^\{(?:\}|"header")'}
+# After a compaction that leaves no key, etcd's versions hash the same data differently.
+hash:
+  command: >-
+    sh -c 'export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=http://{host}:{port2} ETCDCTL_COMMAND_TIMEOUT=25s;
+    hash=$(etcdctl endpoint hashkv --rev {revision} -w json) || exit;
+    case $hash in *\"compact_revision\":-1*) ;;
+    *) etcdctl get "" --prefix --keys-only --limit 1 --consistency s --rev {revision} | grep -qa . ||
+    { echo no key has outlived the compaction; exit 1; };; esac; echo "$hash"'
+  value: '"hash":(\d+)'
+  revision: '"revision":(\d+)'
+  basis: '"compact_revision":(-?\d+)'
+position: {http: 'POST {port2}/v3/maintenance/status', body: '{}', revision: .header.revision,
+  value: '"raftIndex": ?"(\d+)".*"raftAppliedIndex": ?"\1"'}
 add_args: --initial-cluster-state existing
 # A leader may still consider a member unreachable while its followers know better.
 forwards_changes: true

@@ -76,12 +76,15 @@ void replicas_compare(void)
 
 const char *replicas_explain_limit(const char *without_digest)
 {
-    if (!raft_recipe_has_digest(&probes.recipe)) {
+    bool has_digest = raft_recipe_has_digest(&probes.recipe);
+    if (!has_digest && probes.recipe.hash.source == RAFT_RECIPE_NONE) {
         return without_digest;
     }
 
-    bool is_connected = raft_spec_is_connected(probes.reading.spec);
-    return is_connected ? "a remote node may be restored without being noticed" : nullptr;
+    if (raft_spec_is_connected(probes.reading.spec)) {
+        return "a remote node may be restored without being noticed";
+    }
+    return has_digest ? nullptr : "the nodes were not asked for their hashes; run raftctl check";
 }
 
 bool replicas_has_compared(void)

@@ -79,6 +79,34 @@ static void take_transfer(struct raft_fields *fields, const struct raft_tree *va
     raft_recipe_read_step(fields, value, &recipe->transfer, IN_TRANSFER, "ok");
 }
 
+/* Reads hash or position. */
+static void take_replica_step(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_recipe *recipe = fields->into;
+    bool is_hash = strcmp(value->key, "hash") == 0;
+    struct raft_recipe_step *step = is_hash ? &recipe->hash : &recipe->position;
+    raft_recipe_read_step(fields, value, step, is_hash ? IN_HASH : IN_POSITION, "value");
+    if (fields->failed) {
+        return;
+    }
+
+    if (step->rules[RAFT_RECIPE_REVISION][0] == 0) {
+        raft_fields_complain(fields, value,
+                             "revision is missing: expected a rule that finds the number of the "
+                             "newest change of the data");
+        return;
+    }
+
+    /* The hash of a newer revision would differ from that of a node which lags behind. */
+    bool names_revision = raft_recipe_placeholder_is_in(step->target, RAFT_WORD_REVISION) ||
+                          raft_recipe_placeholder_is_in(step->body, RAFT_WORD_REVISION) ||
+                          raft_recipe_placeholder_is_in(step->send, RAFT_WORD_REVISION);
+    if (is_hash && !names_revision) {
+        raft_fields_complain(fields, value,
+                             "the request does not send the revision; add {revision} to it");
+    }
+}
+
 static void take_member_step(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
@@ -357,6 +385,10 @@ static const struct raft_fields_row rows[] = {
      .about = "The step that makes a server take a snapshot."},
     {"transfer", .take = take_transfer, .shape = &raft_recipe_transfer_shape,
      .about = "The step that makes the leader transfer its leadership."},
+    {"hash", .take = take_replica_step, .shape = &raft_recipe_hash_shape,
+     .about = "The step that hashes a node's data at {revision}, to compare the replicas."},
+    {"position", .take = take_replica_step, .shape = &raft_recipe_position_shape,
+     .about = "The step that reads a node's applied index together with its revision."},
 #define X(name, text, purpose)                                                                     \
     {text, .take = take_member_step, .shape = &raft_recipe_member_shape, .about = purpose},
     RAFT_RECIPE_MEMBER_STEPS(X)

@@ -47,7 +47,7 @@ enum {
  * the value as its body. */
 enum { RAFT_RECIPE_REST_MARK = 0xff };
 
-enum { RAFT_RECIPE_LIST_MS = 60000 }; /* The list step may take so long. */
+enum { RAFT_RECIPE_LIST_MS = 60000, RAFT_RECIPE_HASH_MS = 30000 }; /* the limits of these steps */
 
 /* What is read from an answer, by a JSON path (".a.0.b") or a regular expression. */
 #define RAFT_RECIPE_PROBE_RULES(X)                                                                 \
@@ -71,10 +71,13 @@ enum { RAFT_RECIPE_LIST_MS = 60000 }; /* The list step may take so long. */
     X(DIFFERS, "differs", "matches if cas found a different value.")                               \
     X(REFUSED, "refused", "matches if the request did not and never will take effect.")            \
     X(ERROR, "error", "finds the message for a request that had no effect and would fail again.")
+#define RAFT_RECIPE_REPLICA_RULES(X)                                                               \
+    X(REVISION, "revision", "finds the number of the newest change of the node's data.")           \
+    X(BASIS, "basis", "finds a value that two hashes must share to be comparable.")
 
 enum raft_recipe_rule {
 #define X(name, text, purpose) RAFT_RECIPE_##name,
-    RAFT_RECIPE_PROBE_RULES(X) RAFT_RECIPE_CLIENT_RULES(X)
+    RAFT_RECIPE_PROBE_RULES(X) RAFT_RECIPE_CLIENT_RULES(X) RAFT_RECIPE_REPLICA_RULES(X)
 #undef X
         RAFT_RECIPE_RULES
 };
@@ -209,6 +212,7 @@ struct raft_recipe {
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
     struct raft_recipe_step put, get, cas, list;
     struct raft_recipe_step snapshot, transfer;
+    struct raft_recipe_step hash, position; /* compare the replicas on request */
     struct raft_recipe_step members[RAFT_RECIPE_MEMBER_STEPS_COUNT];
     struct raft_recipe_sequence setup;       /* once for the cluster */
     struct raft_recipe_sequence after_start; /* at each node */
@@ -330,6 +334,7 @@ struct raft_recipe_words {
     const char *file;                 /* of `backup` and `restore`; nullptr = {file} is text */
     const char *once;                 /* further arguments for this start; nullptr or "" = none */
     uint64_t request_number;          /* counts the requests, for {request_number} */
+    uint64_t revision;                /* of the step `hash`; 0 = the newest */
     /* These two are for a simulation, which has no shared folder and must repeat. */
     char (
         *kept)[RAFT_RECIPE_VALUE_BYTES]; /* the values of recipe->kept; nullptr = they are files */

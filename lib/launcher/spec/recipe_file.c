@@ -301,8 +301,9 @@ static unsigned find_rule_words(const char *step, const struct raft_tree *rule)
  * and must still open, so raft_recipe_read() does not check this. `top` is a key of the file. */
 static void check_rule_words(struct raft_fields *fields, const struct raft_tree *top)
 {
-    static const char *const steps[] = {"probe",    "put",      "get",   "cas",        "list",
-                                        "snapshot", "transfer", "setup", "after_start"};
+    static const char *const steps[] = {"probe",       "put",      "get",      "cas",
+                                        "list",        "snapshot", "transfer", "setup",
+                                        "after_start", "hash",     "position"};
     bool has_steps = false;
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         has_steps |= strcmp(top->key, steps[i]) == 0;
@@ -385,6 +386,14 @@ static void check_list(struct raft_fields *fields, const struct raft_tree *root)
     }
 }
 
+static void check_position(struct raft_fields *fields, const struct raft_tree *root)
+{
+    const struct raft_tree *position = raft_tree_find(root, "position");
+    if (position != nullptr && raft_tree_find(root, "hash") == nullptr) {
+        raft_fields_complain(fields, position, "this step requires a hash step");
+    }
+}
+
 static void check_helper(struct raft_fields *fields, const struct raft_tree *root)
 {
     static const char *const node_words[] = {"{id}", "{index}", "{host}", "{folder}", "{peers}"};
@@ -455,6 +464,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     raft_recipe_check_value(fields, raft_tree_find(root, "run"), RAFT_RECIPE_IN_NODE);
     check_requests(fields, root);
     check_list(fields, root);
+    check_position(fields, root);
     check_helper(fields, root);
     check_all_vote(fields, root, recipe);
     check_members(fields, root, recipe);

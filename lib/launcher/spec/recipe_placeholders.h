@@ -35,6 +35,7 @@ enum raft_word {
     RAFT_WORD_ELECTION_TIMEOUT,
     RAFT_WORD_HEARTBEAT,
     RAFT_WORD_FILE,
+    RAFT_WORD_REVISION,
     RAFT_WORD_HEX,
     RAFT_WORD_SUCCESSOR,
     RAFT_WORD_MEMBER,
@@ -52,6 +53,7 @@ enum raft_word_kind {
     RAFT_WORD_OF_SEND,      /* {body}, {bytes} and {random} */
     RAFT_WORD_OF_REQUEST,   /* the length of a client's text, or the number of the request */
     RAFT_WORD_OF_TOOL,      /* {file} of backup and restore */
+    RAFT_WORD_OF_HASH,      /* {revision} */
     RAFT_WORD_OF_BYTES,     /* {hex:00ff} */
     RAFT_WORD_OF_SUCCESSOR, /* a word of the new leader in a transfer step, such as {to.id} */
     RAFT_WORD_OF_MEMBER,    /* a word of the node that joins or leaves, such as {member.id} */

@@ -21,14 +21,26 @@ const struct raft_fields_shape raft_recipe_pairs_shape = {.types = RAFT_TYPE_MAP
 
 #define ABOUT_RULE "A JSON path or a regular expression that "
 
+/* The kinds of step, other than probes, that allow each rule. */
+enum {
+    FORMS_OK = IN_REQUEST,
+    FORMS_VALUE = IN_REQUEST | IN_HASH | IN_POSITION,
+    FORMS_MISSING = IN_REQUEST,
+    FORMS_DIFFERS = IN_REQUEST,
+    FORMS_REFUSED = IN_REQUEST,
+    FORMS_ERROR = IN_REQUEST,
+    FORMS_REVISION = IN_HASH | IN_POSITION,
+    FORMS_BASIS = IN_HASH
+};
+
 static const struct raft_fields_row step_rows[] = {
 #define X(name, text, purpose)                                                                     \
     {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_PROBE, .about = ABOUT_RULE purpose},
     RAFT_RECIPE_PROBE_RULES(X)
 #undef X
 #define X(name, text, purpose)                                                                     \
-    {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_REQUEST, .about = ABOUT_RULE purpose},
-        RAFT_RECIPE_CLIENT_RULES(X)
+    {text, RULE(rules[RAFT_RECIPE_##name]), .forms = FORMS_##name, .about = ABOUT_RULE purpose},
+        RAFT_RECIPE_CLIENT_RULES(X) RAFT_RECIPE_REPLICA_RULES(X)
 #undef X
             {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP,
              .about = "An HTTP request, such as GET {port}/status."},
@@ -70,6 +82,8 @@ const struct raft_fields_shape raft_recipe_list_shape = ONE_STEP("list", IN_LIST
 const struct raft_fields_shape raft_recipe_snapshot_shape = ONE_STEP("snapshot", IN_SNAPSHOT);
 const struct raft_fields_shape raft_recipe_transfer_shape = ONE_STEP("transfer", IN_TRANSFER);
 const struct raft_fields_shape raft_recipe_member_shape = ONE_STEP("member", IN_MEMBER);
+const struct raft_fields_shape raft_recipe_hash_shape = ONE_STEP("hash", IN_HASH);
+const struct raft_fields_shape raft_recipe_position_shape = ONE_STEP("position", IN_POSITION);
 
 /* The first rows are the rules, in the order of their enum. */
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule)

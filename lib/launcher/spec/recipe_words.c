@@ -362,6 +362,8 @@ static bool write_word(FILE *out, struct expansion *expansion, const char *at,
         return true;
     case RAFT_WORD_OF_TOOL:
         return words->file != nullptr && fputs(words->file, out) >= 0;
+    case RAFT_WORD_OF_HASH:
+        return step == &words->recipe->hash && fprintf(out, "%" PRIu64, words->revision) > 0;
     case RAFT_WORD_OF_BYTES:
         return expansion->is_send && raft_recipe_write_hex(out, at);
     case RAFT_WORD_OF_SUCCESSOR:

@@ -239,6 +239,8 @@ static const struct raft_fields_row rows[] = {
     {"list", OF_RECIPE},
     {"snapshot", OF_RECIPE},
     {"transfer", OF_RECIPE},
+    {"hash", OF_RECIPE},
+    {"position", OF_RECIPE},
     {"add", OF_RECIPE},
     {"promote", OF_RECIPE},
     {"leave", OF_RECIPE},

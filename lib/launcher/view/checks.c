@@ -190,6 +190,17 @@ static void limit_states(struct raft_live *live, const struct raft_shm *shm, uin
     }
 }
 
+static void take_replicas(struct raft_view_checks *checks)
+{
+    if (checks->are_replicas_equal) {
+        raft_live_program(checks->live, true);
+        raft_live_limit_states(checks->live, checks->replicas);
+    }
+
+    raft_live_set_unchecked(checks->live, RAFT_LIVE_STATE_MACHINE,
+                            checks->are_replicas_equal ? nullptr : checks->replicas);
+}
+
 /* Tells the checks what adapters and raftserver have noted: that their nodes' state is inferred,
  * and why a check cannot be made. Then loads or stores each verdict. */
 static void exchange_notes(struct raft_view_checks *checks, const struct raft_shm *shm)
@@ -227,6 +238,10 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
                                  note.doubts[check]);
             }
         }
+    }
+
+    if (checks->replicas[0] != 0) {
+        take_replicas(checks);
     }
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {

@@ -24,6 +24,9 @@ struct raft_view_checks {
     struct raft_note_verdict verdicts[RAFT_LIVE_COUNT]; /* of the checks that have failed */
     /* A violation that a node has seen, why it is not proved, and how to settle it; "" = none. */
     char doubts[RAFT_LIVE_COUNT][512];
+    /* The owner sets these before a read, if it has asked servers for their hashes. */
+    bool are_replicas_equal;
+    char replicas[512]; /* which nodes are equal, or else why that is unknown; "" = not asked */
 };
 
 /* Begins with the oldest events that the table still has. */

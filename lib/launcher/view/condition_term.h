@@ -95,7 +95,8 @@ struct raft_condition {
     struct raft_stability stability;
     struct raft_succession succession;
     bool gets_figures; /* the caller sets `figures` before each look; else no term may need them */
-    uint64_t figures_after; /* they count from this seq */
+    uint64_t figures_after;  /* they count from this seq */
+    bool has_different_data; /* the caller has compared the replicas, so `converged` is false */
     struct raft_run_figures figures;
     uint32_t terms_count;
     struct raft_condition_term terms[RAFT_CONDITION_EXTENDED_MAX];

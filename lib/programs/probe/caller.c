@@ -225,6 +225,8 @@ static bool send_step(struct raft_probe_caller *caller, const struct raft_recipe
 
     if (step == &words->recipe->list) {
         limit_ms = RAFT_RECIPE_LIST_MS;
+    } else if (step == &words->recipe->hash) {
+        limit_ms = RAFT_RECIPE_HASH_MS;
     }
 
     request.node = words->node->id;

@@ -5,7 +5,7 @@
  * supplies the time. The hosts are real_time.c and, in a simulation, guest/server/calls.c.
  *
  *     caller.c    turns a step into a request, and quotes responses without their secrets
- *     requests.c  runs put, get, cas, list, snapshot, transfer and the steps for members
+ *     requests.c  runs the steps that clients ask for, such as put, transfer and hash
  *     setup.c     runs `setup` and `after_start`
  *     check.c     checks a recipe before any server starts (check.h)
  *     poller.c    runs the probes (poller.h)
@@ -27,6 +27,8 @@ enum {
     RAFT_PROBE_SNAPSHOT,
     RAFT_PROBE_TRANSFER,
     RAFT_PROBE_LIST,
+    RAFT_PROBE_HASH,
+    RAFT_PROBE_POSITION,
     RAFT_PROBE_MEMBER, /* The steps of enum raft_recipe_member_step follow in their order. */
     RAFT_PROBE_OPS = RAFT_PROBE_MEMBER + RAFT_RECIPE_MEMBER_STEPS_COUNT
 };

@@ -35,6 +35,8 @@ static const char *const verbs[RAFT_PROBE_OPS] = {"such",
                                                   "snapshot",
                                                   "transfer",
                                                   "list",
+                                                  "hash",
+                                                  "position",
 #define X(name, text, purpose) text,
                                                   RAFT_RECIPE_MEMBER_STEPS(X)
 #undef X
@@ -48,8 +50,9 @@ const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *re
                                                  .body = "{value}",
                                                  .rules = {[RAFT_RECIPE_REFUSED] = "307"}};
     const struct raft_recipe_step *const steps[RAFT_PROBE_OPS] = {
-        &none, &recipe->put,      &recipe->get,      &none,        &recipe->cas,
-        &rest, &recipe->snapshot, &recipe->transfer, &recipe->list};
+        &none,         &recipe->put,  &recipe->get,      &none,
+        &recipe->cas,  &rest,         &recipe->snapshot, &recipe->transfer,
+        &recipe->list, &recipe->hash, &recipe->position};
     return op >= RAFT_PROBE_MEMBER ? &recipe->members[op - RAFT_PROBE_MEMBER] : steps[op];
 }
 
@@ -314,6 +317,52 @@ static void take_list_answer(const struct step_request *request, struct raft_pro
     free(values.data);
 }
 
+/* False: the rule finds nothing, or more than fits. */
+static bool copy_match(const struct step_request *request, enum raft_recipe_rule rule,
+                       struct raft_probe_answer *answer, char *text, size_t bytes)
+{
+    char *found = raft_probe_field_read(find_rule(request, rule), &answer->text);
+    bool fits = found != nullptr && found[0] != 0 && strlen(found) < bytes;
+    if (fits) {
+        memcpy(text, found, strlen(found) + 1);
+    }
+
+    free(found);
+    return fits;
+}
+
+static void take_replica_answer(const struct step_request *request,
+                                struct raft_probe_answer *answer)
+{
+    if (!answer->is_success) {
+        reject(request, "", answer);
+        return;
+    }
+
+    struct raft_recipe_replica replica = {};
+    char digits[24];
+    if (!copy_match(request, RAFT_RECIPE_REVISION, answer, digits, sizeof digits) ||
+        !raft_text_number(digits, &replica.revision)) {
+        reject(request, "the recipe's revision rule finds no number: ", answer);
+        return;
+    }
+
+    /* Without its basis, a hash would be compared with hashes of another kind. */
+    if (find_rule(request, RAFT_RECIPE_BASIS) != nullptr &&
+        !copy_match(request, RAFT_RECIPE_BASIS, answer, replica.basis, sizeof replica.basis)) {
+        reject(request, "the recipe's basis rule finds no value of up to 63 bytes: ", answer);
+        return;
+    }
+
+    if (!copy_match(request, RAFT_RECIPE_VALUE, answer, replica.value, sizeof replica.value) &&
+        request->op == RAFT_PROBE_HASH) {
+        reject(request, "the recipe's value rule finds no hash of up to 255 bytes: ", answer);
+        return;
+    }
+
+    finish_with_result(request, RAFT_KV_OK, (struct raft_span){&replica, sizeof replica});
+}
+
 /* Returns whether a write matches both `ok` and a path for `refused`. That path may lead to a field
  * that the server always sets, so a retry could repeat a write that has succeeded. */
 static bool is_ambiguous(const struct step_request *request, struct raft_probe_answer *answer)
@@ -389,6 +438,8 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
         take_action_answer(request, answer);
     } else if (request->op == RAFT_PROBE_LIST) {
         take_list_answer(request, answer);
+    } else if (request->op == RAFT_PROBE_HASH || request->op == RAFT_PROBE_POSITION) {
+        take_replica_answer(request, answer);
     } else if (request->op == RAFT_PROBE_MEMBER + RAFT_RECIPE_LOOKUP) {
         take_lookup_answer(request, answer);
     } else if (matches(request, RAFT_RECIPE_MISSING, answer)) {
@@ -423,6 +474,10 @@ static int decode(const struct raft_recipe *recipe, struct raft_span command,
             return RAFT_PROBE_TRANSFER;
         case RAFT_RECIPE_ORDER_LIST:
             return RAFT_PROBE_LIST;
+        case RAFT_RECIPE_ORDER_HASH:
+            return RAFT_PROBE_HASH;
+        case RAFT_RECIPE_ORDER_POSITION:
+            return RAFT_PROBE_POSITION;
         case RAFT_RECIPE_ORDER_MEMBER:
             return RAFT_PROBE_MEMBER + (int)order.member_step;
         }
@@ -522,12 +577,13 @@ static bool fill_member_rules(struct step_request *request, const struct raft_re
     return true;
 }
 
-/* Sets the node for words such as {to.id} and {member.id}. The words borrow from the order. */
+/* Sets the values of words such as {to.id} and {revision}. The words borrow from the order. */
 static void set_subject(struct raft_probe_caller *caller, const struct raft_recipe_order *order)
 {
     struct raft_recipe_words *words = &caller->words;
     words->to = raft_spec_find(words->spec, order->to);
     words->to_self = order->self;
+    words->revision = order->revision;
 
     if (order->self[0] == 0 && words->to != nullptr && caller->reading != nullptr) {
         words->to_self = caller->reading->selves[words->to - words->spec->nodes];

@@ -7,8 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "command/mistakes.h"
 #include "command/test_warnings.h"
+#include "review/replicas.h"
 #include "scripts/offending_rows.h"
 #include "scripts/open_bound.h"
 #include "view/condition_term.h"
@@ -108,6 +110,7 @@ const struct command command_assert = {
 };
 
 enum { TIMEOUT_MS = 30000 };
+enum { COMPARE_MS = 1000 };     /* between two comparisons of replicas that differ */
 enum { RECHECK_NS = 10000000 }; /* A commit does not ring the bell. */
 
 static void parse_condition(const struct call *call, int argc, const char *const *argv,
@@ -319,6 +322,43 @@ static void warn_of_freeze(struct call *call, const struct raft_condition *condi
     }
 }
 
+/* The last comparison of the replicas, and when it ended. */
+static struct replicas replicas;
+static uint64_t compared_ms;
+
+/* For a condition that holds: returns how the replicas differ, if that makes it false. */
+static const char *find_difference(struct call *call, const struct raft_condition *condition)
+{
+    if (!depends_on(condition, 1U << RAFT_CONDITION_CONVERGED)) {
+        return nullptr;
+    }
+
+    if (replicas.result != REPLICAS_DIFFERENT || raft_clock_ms() >= compared_ms + COMPARE_MS) {
+        replicas = replicas_compare(call, REPLICAS_PATIENTLY);
+        compared_ms = raft_clock_ms();
+    }
+    return replicas.result == REPLICAS_DIFFERENT ? replicas.text : nullptr;
+}
+
+/* `not converged` may be true only because of the data, so they are compared in advance. */
+static void compare_for_negation(struct call *call, struct raft_condition *condition)
+{
+    for (uint32_t i = 0; condition != nullptr && i < condition->terms_count; i++) {
+        if (condition->terms[i].kind == RAFT_CONDITION_CONVERGED && condition->terms[i].negated) {
+            condition->has_different_data =
+                replicas_compare(call, REPLICAS_PATIENTLY).result == REPLICAS_DIFFERENT;
+            return;
+        }
+    }
+}
+
+static void note_uncompared(const struct call *call, int code)
+{
+    if (code == EXIT_DONE && replicas.gap[0] != 0) {
+        test_note(call, "%s", replicas.gap);
+    }
+}
+
 /* The bounds in the condition of `wait`, and those in --or-fail. */
 static struct open_bound goal_bound;
 static struct open_bound or_fail_bound;
@@ -334,12 +374,11 @@ static const char *find_obstacle(struct call *call, const struct waiting *waitin
     if (depends_on(waiting->condition, 1U << RAFT_CONDITION_HEALTHY)) {
         obstacle = after_start_find_unfinished(call);
     }
-    if (obstacle != nullptr || expects_outage(waiting->condition)) {
-        return obstacle;
+    if (obstacle == nullptr && !expects_outage(waiting->condition)) {
+        obstacle = open_bound_find(&goal_bound);
+        obstacle = obstacle != nullptr ? obstacle : open_bound_find(&or_fail_bound);
     }
-
-    obstacle = open_bound_find(&goal_bound);
-    return obstacle != nullptr ? obstacle : open_bound_find(&or_fail_bound);
+    return obstacle != nullptr ? obstacle : find_difference(call, waiting->condition);
 }
 
 static int run_wait(struct call *call)
@@ -361,6 +400,8 @@ static int run_wait(struct call *call)
         parse_condition(call, 1, &or_fail, waiting.after, &waiting.or_fail);
     }
 
+    compare_for_negation(call, waiting.condition);
+    compare_for_negation(call, waiting.or_fail);
     warn_of_freeze(call, waiting.condition);
 
     /* A death ends the wait with an error, unless the condition waits for one. */
@@ -381,6 +422,7 @@ static int run_wait(struct call *call)
     if (code == EXIT_DONE && call->verbose && !call->json) {
         raft_condition_explain(waiting.condition, call->view, stdout);
     }
+    note_uncompared(call, code);
     print_result(call, waiting.condition, code);
     note_unknown_nodes(call, waiting.or_fail);
 
@@ -475,8 +517,16 @@ static int run_assert(struct call *call)
         watch_ms = 0;
     }
 
+    compare_for_negation(call, condition);
     struct raft_shm_cursor cursor = {.next = 1};
     int code = waiting_watch(call, condition, &cursor, watch_ms);
+
+    const char *difference = code == EXIT_DONE ? find_difference(call, condition) : nullptr;
+    if (difference != nullptr) {
+        print_result(call, condition, EXIT_FALSE);
+        raft_condition_free(&condition);
+        return complain(call, EXIT_FALSE, "the condition is not true, because %s", difference);
+    }
 
     const char *open_bound = nullptr;
     if (code == EXIT_DONE && !expects_outage(condition)) {
@@ -494,6 +544,7 @@ static int run_assert(struct call *call)
     if (is_decided && !options_given(&call->options, "after")) {
         warn_of_past(call, condition, code == EXIT_DONE);
     }
+    note_uncompared(call, code);
     print_result(call, condition, code);
     if (code != EXIT_DONE) {
         explain_failure(call, condition, &cursor, code, open_bound);

@@ -9,6 +9,7 @@
 #include "base/process.h"
 #include "command/mistakes.h"
 #include "command/test_warnings.h"
+#include "review/replicas.h"
 #include "supervisor/audit.h"
 #include "view/idle_faults.h"
 #include "view/usage.h"
@@ -101,6 +102,12 @@ int review_cluster(struct call *call)
     raft_paths_refused(&call->paths, marker, sizeof marker);
     (void)unlink(marker);
 
+    /* The supervisor finds the verdict in the status table. */
     await_exit_events(call);
+    const struct replicas replicas = replicas_compare(call, REPLICAS_QUICKLY);
+    if (replicas.gap[0] != 0) {
+        test_record(TEST_NOTES, "raftctl: note: in cluster %s, %s", call->paths.name, replicas.gap);
+    }
+
     return send_to_supervisor(call, request_new(call, "audit"), ANSWER_MS, &call->answer);
 }

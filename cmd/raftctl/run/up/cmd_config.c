@@ -259,6 +259,7 @@ static void print_steps(const struct raft_recipe *recipe)
 #define X(name, text, purpose) print_step(&recipe->members[RAFT_RECIPE_##name], text);
     RAFT_RECIPE_MEMBER_STEPS(X)
 #undef X
+    print_step(&recipe->hash, "hash");
     print_step(&recipe->backup.step, "backup");
     print_step(&recipe->restore.step, "restore");
 }

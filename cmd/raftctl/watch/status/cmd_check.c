@@ -11,6 +11,7 @@
 #include "data/history.h"
 #include "ledger/judge.h"
 #include "output/output_file.h"
+#include "review/replicas.h"
 #include "state/check_results.h"
 #include "state/node_warnings.h"
 #include "state/run.h"
@@ -85,6 +86,11 @@ static void follow(struct call *call, struct raft_view_checks *checks)
         ready = poll(&reader, 1, POLL_MS);
     } while (ready == 0 && check_worst(checks) != RAFT_LIVE_BROKEN && view_runs(call->view) &&
              (for_ms == 0 || raft_clock_ms() < end));
+
+    /* A hash reads all of a server's data, so it is requested only at the beginning and the end. */
+    if (check_worst(checks) != RAFT_LIVE_BROKEN && view_runs(call->view)) {
+        replicas_check(call, checks);
+    }
 }
 
 /* Names the nodes that are down: only their past was checked. list nullptr = print them instead. */
@@ -201,6 +207,7 @@ static int run_check(struct call *call)
     raft_view_checks_init(&checks);
     run_check_past(&source, call->view, &checks);
     raft_view_checks_read(&checks, call->shm);
+    replicas_check(call, &checks);
 
     if (options_given(&call->options, "follow") || options_given(&call->options, "for")) {
         follow(call, &checks);

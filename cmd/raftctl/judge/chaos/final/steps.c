@@ -5,6 +5,7 @@
 #include "chaos/final/liveness.h"
 #include "chaos/random/apply.h"
 #include "chaos/setup.h"
+#include "review/replicas.h"
 
 enum { TRANSFERS = 2 }; /* The second one begins at a leader that a transfer has made. */
 enum { TRANSFER_MS = 2000, TRANSFER_TIMEOUTS = 2 }; /* Their sum is the time limit of each. */
@@ -103,17 +104,9 @@ static raft_index find_common_index(const struct raft_view *view)
     return common;
 }
 
-int chaos_compare_replicas(struct chaos *chaos)
+/* The probes compare their digests while the applied index stands still. */
+static int await_rest(struct chaos *chaos)
 {
-    if (chaos->kind != RAFT_KIND_SERVER || !raft_recipe_has_digest(chaos->recipe)) {
-        return EXIT_DONE;
-    }
-
-    chaos_puts_pause(&chaos->puts);
-    if (chaos->clients != nullptr) {
-        chaos_clients_pause(chaos->clients);
-    }
-
     uint64_t end_ms = chaos_now_ms(chaos) + chaos_recovery_ms(chaos);
     uint64_t since_ms = chaos_now_ms(chaos);
     raft_index index = 0;
@@ -137,6 +130,32 @@ static const char *explain_no_steps(const struct chaos *chaos)
         return "--faults none requests none";
     }
     return chaos->ends_early ? "the run ended early" : nullptr;
+}
+
+int chaos_compare_replicas(struct chaos *chaos)
+{
+    if (chaos->kind != RAFT_KIND_SERVER) {
+        return EXIT_DONE;
+    }
+
+    bool has_digest = raft_recipe_has_digest(chaos->recipe);
+    bool has_hash = has_step(chaos, &chaos->recipe->hash);
+    if (!has_digest && !has_hash) {
+        return EXIT_DONE;
+    }
+
+    chaos_puts_pause(&chaos->puts);
+    if (chaos->clients != nullptr) {
+        chaos_clients_pause(chaos->clients);
+    }
+
+    int code = has_digest ? await_rest(chaos) : EXIT_DONE;
+    if (!has_hash || !goes_on(chaos, code)) {
+        return code;
+    }
+
+    replicas_check(chaos->call, &chaos->checks);
+    return chaos_watch(chaos);
 }
 
 const char *chaos_explain_no_snapshot(const struct chaos *chaos)

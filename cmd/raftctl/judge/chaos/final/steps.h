@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The last tests that a socket server allows through its recipe: the steps `transfer` and
- * `snapshot`, and the comparison of the digests that its probes read.
+ * `snapshot`, and the comparison of its replicas.
  */
 #ifndef RAFTCTL_CHAOS_FINAL_STEPS_H
 #define RAFTCTL_CHAOS_FINAL_STEPS_H

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Compares the data of socket servers through the steps `hash` and `position` of their recipe.
+ *
+ * A "revision" counts the changes of a node's data. Two nodes differ if they have different hashes
+ * at one revision and on one basis, or different revisions at one applied index. A difference
+ * counts only if a second reading of both nodes repeats the first, and neither has restarted.
+ *
+ * A hash reads all of the data, so nodes are asked only when a command needs a verdict. Only
+ * voters that run and answer are asked, and none while the cluster is split.
+ */
+#ifndef RAFTCTL_REVIEW_REPLICAS_H
+#define RAFTCTL_REVIEW_REPLICAS_H
+
+#include "command/command.h"
+#include "view/checks.h"
+
+enum replicas_result {
+    REPLICAS_UNSUPPORTED, /* the cluster has no hash step, or runs elsewhere */
+    REPLICAS_UNKNOWN,
+    REPLICAS_EQUAL, /* at least two nodes are, and no node is known to differ */
+    REPLICAS_DIFFERENT
+};
+
+struct replicas {
+    enum replicas_result result;
+    char text[512]; /* what was found, or why nothing was */
+    char gap[400];  /* why a node that was asked has not been compared; "" = there is none */
+};
+
+enum replicas_pace {
+    REPLICAS_PATIENTLY,
+    REPLICAS_QUICKLY /* leaves out the nodes whose last probe has failed */
+};
+
+/* Compares the nodes of the open cluster. Stores a difference as a verdict of
+ * state_machine_safety. */
+struct replicas replicas_compare(struct call *call, enum replicas_pace pace);
+
+/* Does the same patiently, and then reads the checks again. */
+void replicas_check(struct call *call, struct raft_view_checks *checks);
+
+#endif
