@@ -79,6 +79,11 @@ bool replicas_has_compared(void);
 /* Returns why the states are not compared; nullptr = they are. */
 const char *replicas_explain_limit(const char *without_digest);
 
+/* -- before_start.c ---------------------------------------------------------------------------- */
+
+/* Runs the recipe's command of this name, if it has one, and waits for its end. */
+enum raft_error before_start_run(char *message, size_t message_bytes);
+
 /* -- members.c: for a raftnode on another host ------------------------------------------------- */
 
 /* Asks for the members, if this kind of server tells them. */

@@ -242,7 +242,12 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     struct launch launch = {.parts = parts, .end_file = adapter_check_folder(true)};
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
+    if (error == RAFT_OK) {
+        error = before_start_run(parts->message, sizeof parts->message);
+    }
+
     if (error != RAFT_OK) {
+        free(launch.command);
         adapter_record_end();
         return error;
     }

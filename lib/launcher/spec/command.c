@@ -301,6 +301,30 @@ enum raft_error raft_command_check_change(const struct raft_spec *former,
     return RAFT_OK;
 }
 
+enum raft_error raft_command_check_refused(const struct raft_spec *spec, const char *arguments,
+                                           char *message, size_t message_bytes)
+{
+    /* Each reader of cluster.json gets here, and most recipes need not be parsed. */
+    if (arguments[0] == 0 || strstr(spec->recipe, "\"refuse\"") == nullptr) {
+        return RAFT_OK;
+    }
+
+    /* The first word of a line is no flag. */
+    struct raft_command_line command;
+    raft_text_format(command.line, sizeof command.line, "- %s", arguments);
+
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    enum raft_error error = raft_recipe_read(spec, "recipe", recipe, message, message_bytes);
+    struct raft_fixed_flag flag = find_flag(recipe->refused_names, command.line, "", is_change);
+    if (error == RAFT_OK && flag.name[0] != 0) {
+        error = raft_text_fail(message, message_bytes, RAFT_INVALID, "the recipe refuses %s: %s",
+                               flag.name, recipe->refusal);
+    }
+
+    free(recipe);
+    return error;
+}
+
 /* -- flags for one start ------------------------------------------------------------------------*/
 
 static void read_once_flags(const struct raft_spec *spec, char flags[RAFT_RECIPE_RULE_BYTES])

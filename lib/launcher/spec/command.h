@@ -77,4 +77,8 @@ void raft_command_take_once(const struct raft_spec *spec, char arguments[RAFT_SP
 enum raft_error raft_command_check_once(const struct raft_spec *spec, char *message,
                                         size_t message_bytes);
 
+/* Refuses a line of the user's arguments if it has a flag that the recipe lists in `refuse`. */
+enum raft_error raft_command_check_refused(const struct raft_spec *spec, const char *arguments,
+                                           char *message, size_t message_bytes);
+
 #endif

@@ -107,6 +107,33 @@ static void take_replica_step(struct raft_fields *fields, const struct raft_tree
     }
 }
 
+static void take_login(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_recipe *recipe = fields->into;
+    raft_recipe_read_step(fields, value, &recipe->login, IN_LOGIN, "value");
+
+    if (!fields->failed && recipe->login.rules[RAFT_RECIPE_WHEN][0] == 0) {
+        raft_fields_complain(fields, value,
+                             "when is missing: expected a rule that matches a response which asks "
+                             "for a login");
+    }
+}
+
+static void take_before_start(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_recipe_step *step = &((struct raft_recipe *)fields->into)->before_start;
+    if (value->kind != RAFT_TREE_TEXT || value->bytes >= sizeof step->target) {
+        raft_fields_expect(fields, value, "a command of 1 to 1023 bytes" QUOTES);
+        return;
+    }
+
+    step->source = RAFT_RECIPE_COMMAND;
+    step->line = value->line;
+    memcpy(step->target, value->text, value->bytes + 1);
+    raft_recipe_check_command(fields, value);
+    raft_recipe_check_value(fields, value, RAFT_RECIPE_IN_NODE);
+}
+
 static void take_member_step(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
@@ -242,10 +269,18 @@ static void take_pairs(struct raft_fields *fields, const struct raft_tree *map)
     }
 }
 
+static bool is_shell_name(const char *name)
+{
+    static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789";
+    return name[strspn(name, letters)] == 0 && strspn(name, "0123456789") == 0;
+}
+
+/* Reads `env` or `client_env`. */
 static void take_env(struct raft_fields *fields, const struct raft_tree *map)
 {
     struct raft_recipe *recipe = fields->into;
-    struct raft_recipe_pairs *env = &recipe->env;
+    bool is_for_clients = strcmp(map->key, "client_env") == 0;
+    struct raft_recipe_pairs *env = is_for_clients ? &recipe->client_env : &recipe->env;
     if (map->kind != RAFT_TREE_MAP || map->count > RAFT_RECIPE_PAIRS_MAX) {
         raft_fields_expect(fields, map, "a map of at most %d variables", RAFT_RECIPE_PAIRS_MAX);
     }
@@ -255,6 +290,8 @@ static void take_env(struct raft_fields *fields, const struct raft_tree *map)
         if (bytes == 0 || bytes >= sizeof env->list[0].name || strchr(at->key, '=') != nullptr) {
             raft_fields_complain(fields, at,
                                  "expected a variable name of 1 to 255 bytes, without =");
+        } else if (is_for_clients && !is_shell_name(at->key)) {
+            raft_fields_complain(fields, at, "expected a variable name of letters, digits and _");
         } else if (at->kind != RAFT_TREE_TEXT || at->bytes >= sizeof env->list[0].text) {
             raft_fields_expect(fields, at, "a string of at most 4095 bytes" QUOTES);
         } else {
@@ -309,6 +346,20 @@ static void take_tls(struct raft_fields *fields, const struct raft_tree *map)
     }
 }
 
+static const struct raft_fields_row refuse_rows[] = {
+    {"names", TEXT((raft_recipe, refused_names)), .needed = IN_FILE,
+     .wanted = "flags and variables, such as '--cert-file KV_CERT_*'",
+     .about = "The flags and environment variables, separated by spaces."},
+    {"reason", TEXT((raft_recipe, refusal)), .needed = IN_FILE,
+     .wanted = "a string of 1 to 255 bytes", .about = "Why they are refused, and what to do."},
+};
+
+static void take_refuse(struct raft_fields *fields, const struct raft_tree *map)
+{
+    /* It has complained of any mistake. */
+    (void)raft_fields_read(fields, map, (struct raft_fields_rows)ROWS(refuse_rows));
+}
+
 static void take_base_ports(struct raft_fields *fields, const struct raft_tree *value)
 {
     static const struct raft_fields_range range = {
@@ -334,6 +385,9 @@ static const struct raft_fields_shape restore_shape = {RAFT_TYPE_MAP, 0, "restor
                                                        .form = IN_RESTORE};
 static const struct raft_fields_shape tls_shape = {RAFT_TYPE_MAP, 0, "tls", ROWS(tls_rows),
                                                    .form = IN_FILE};
+static const struct raft_fields_shape refuse_shape = {RAFT_TYPE_MAP, 0, "refuse", ROWS(refuse_rows),
+                                                      .form = IN_FILE};
+static const struct raft_fields_shape command_shape = {.types = RAFT_TYPE_SCALAR};
 static const struct raft_fields_shape ports_shape = {.types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
                                                      .items = RAFT_TYPE_WORD};
 
@@ -403,6 +457,8 @@ static const struct raft_fields_row rows[] = {
      .about = "Matches the last output of a server that was removed and can never return."},
     {"setup", .take = take_sequence, .shape = &raft_recipe_sequence_shape,
      .about = "The steps that run once per cluster, when all nodes are up."},
+    {"before_start", .take = take_before_start, .shape = &command_shape,
+     .about = "A command that runs before each start of a node, for one node at a time."},
     {"after_start", .take = take_sequence, .shape = &raft_recipe_sequence_shape,
      .about = "The steps that run on every node whenever it starts."},
     {"all_vote", RAFT_FIELD_BOOL, RECIPE(all_vote),
@@ -416,6 +472,10 @@ static const struct raft_fields_row rows[] = {
      .about = "Refuse all users but the cluster's owner and root on the servers' TCP ports."},
     {"env", .take = take_env, .shape = &raft_recipe_pairs_shape,
      .about = "Environment variables for the server."},
+    {"client_env", .take = take_env, .shape = &raft_recipe_pairs_shape,
+     .about = "Environment variables for the programs of steps, which port --env also prints."},
+    {"refuse", .take = take_refuse, .shape = &refuse_shape,
+     .about = "The flags and variables that a user cannot give to the server."},
     {"fixed", TEXT((raft_recipe, fixed)), .wanted = "flags, such as '--name --data-dir'",
      .about = "The server's flags that no command may change, separated by spaces."},
     {"once", TEXT((raft_recipe, once)), .wanted = "flags, such as --force-new-cluster",
@@ -434,6 +494,8 @@ static const struct raft_fields_row rows[] = {
      .about = "The only environment variables, besides the basic ones, that steps get."},
     {"headers", .take = take_headers, .shape = &raft_recipe_pairs_shape,
      .about = "The headers of every http and grpc step."},
+    {"login", .take = take_login, .shape = &raft_recipe_login_shape,
+     .about = "The step that obtains a token, which a header sends as {login}."},
     {"tls", .take = take_tls, .shape = &tls_shape,
      .about = "The PEM files for a server that requires TLS."},
 };

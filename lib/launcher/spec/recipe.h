@@ -40,6 +40,9 @@ enum {
 #define RAFT_RECIPE_GOSSIP_KEY    "gossip.key"   /* in that folder */
 #define RAFT_RECIPE_HELPER_LOG    "helper.log"   /* in the same place */
 
+#define RAFT_RECIPE_LOGIN     "{login}"          /* in a header */
+#define RAFT_RECIPE_IN_SHARED "{shared_folder}/" /* may begin a path of `tls` */
+
 #define RAFT_RECIPE_NO_GRPC_TLS                                                                    \
     "a grpc step cannot use TLS; use a command step, or a port without TLS"
 
@@ -71,13 +74,14 @@ enum { RAFT_RECIPE_LIST_MS = 60000, RAFT_RECIPE_HASH_MS = 30000 }; /* the limits
     X(DIFFERS, "differs", "matches if cas found a different value.")                               \
     X(REFUSED, "refused", "matches if the request did not and never will take effect.")            \
     X(ERROR, "error", "finds the message for a request that had no effect and would fail again.")
-#define RAFT_RECIPE_REPLICA_RULES(X)                                                               \
+#define RAFT_RECIPE_OTHER_RULES(X)                                                                 \
     X(REVISION, "revision", "finds the number of the newest change of the node's data.")           \
-    X(BASIS, "basis", "finds a value that two hashes must share to be comparable.")
+    X(BASIS, "basis", "finds a value that two hashes must share to be comparable.")                \
+    X(WHEN, "when", "matches a response that asks for a login, and whose request had no effect.")
 
 enum raft_recipe_rule {
 #define X(name, text, purpose) RAFT_RECIPE_##name,
-    RAFT_RECIPE_PROBE_RULES(X) RAFT_RECIPE_CLIENT_RULES(X) RAFT_RECIPE_REPLICA_RULES(X)
+    RAFT_RECIPE_PROBE_RULES(X) RAFT_RECIPE_CLIENT_RULES(X) RAFT_RECIPE_OTHER_RULES(X)
 #undef X
         RAFT_RECIPE_RULES
 };
@@ -180,12 +184,14 @@ struct raft_recipe {
     char identity[17]; /* with has_rest: the cluster's id, which each request names */
     /* "NAME: VALUE" for each request by HTTP; "" = none. They may be secrets. */
     char headers[RAFT_RECIPE_HEADERS_MAX][4 * RAFT_RECIPE_TEXT_BYTES];
-    char tls_ca[RAFT_RECIPE_TEXT_BYTES]; /* absolute paths; "" = not given */
+    /* Absolute paths, or ones that begin with {shared_folder}; "" = not given. */
+    char tls_ca[RAFT_RECIPE_TEXT_BYTES];
     char tls_cert[RAFT_RECIPE_TEXT_BYTES];
     char tls_key[RAFT_RECIPE_TEXT_BYTES];
     struct raft_recipe_pairs files;
     struct raft_recipe_pairs roles;
     struct raft_recipe_pairs env;
+    struct raft_recipe_pairs client_env;         /* for the programs of steps, and `port --env` */
     uint16_t base_ports[RAFT_SPEC_SERVER_PORTS]; /* of the first node; 0 = not given */
     enum raft_recipe_wire wire;
     bool taps_traffic;    /* wire: auto, for servers that run here */
@@ -207,7 +213,12 @@ struct raft_recipe {
     char discard[RAFT_RECIPE_RULE_BYTES];  /* a file that is deleted before each start */
     char step_env[RAFT_RECIPE_TEXT_BYTES]; /* patterns of variables, with blanks */
     bool has_step_env;                     /* the programs of steps get only those variables */
+    /* Flags and variables that the user cannot give to the server, with blanks. */
+    char refused_names[RAFT_RECIPE_TEXT_BYTES];
+    char refusal[RAFT_RECIPE_RULE_BYTES]; /* the reason */
     struct raft_recipe_tool backup, restore;
+    struct raft_recipe_step before_start; /* a command, for one node at a time */
+    struct raft_recipe_step login;        /* finds the value of RAFT_RECIPE_LOGIN */
     uint32_t probes_count;
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
     struct raft_recipe_step put, get, cas, list;
@@ -237,6 +248,9 @@ static inline bool raft_recipe_admits_only_owner(const struct raft_recipe *recip
 
 /* Writes {gossip_key} into the shared folder, unless it is there. False: errno and `path`. */
 [[nodiscard]] bool raft_recipe_make_gossip_key(const char *node_folder, char path[PATH_MAX]);
+
+/* Whether the recipe has the field `tls`. */
+bool raft_recipe_has_tls(const struct raft_spec *spec);
 
 /* Whether the recipe has "wire: etcd". */
 bool raft_recipe_is_etcd(const struct raft_spec *spec);
@@ -364,6 +378,12 @@ void raft_recipe_set_variables(const struct raft_recipe_words *words);
 bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *variable);
 /* Returns whether the program of a step gets this NAME=VALUE. */
 bool raft_recipe_passes_to_step(const struct raft_recipe *recipe, const char *variable);
+/* Returns a copy of these variables, in which those of `client_env` are set for the node. */
+char **raft_recipe_add_client_env(const struct raft_recipe_words *words, char *const *variables);
+void raft_recipe_free_variables(char **variables); /* nullptr is allowed */
+/* Refuses an environment with a variable that the recipe lists in `refuse`. */
+enum raft_error raft_recipe_check_variables(const struct raft_spec *spec, char *message,
+                                            size_t message_bytes);
 /* Returns whether a variable is dropped because it may belong to the user's own etcd. */
 bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *variable);
 

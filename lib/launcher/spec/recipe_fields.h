@@ -15,7 +15,7 @@
 
 /* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
 enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4, IN_SNAPSHOT = 8, IN_TRANSFER = 16 };
-enum { IN_LIST = 32, IN_MEMBER = 64, IN_HASH = 128, IN_POSITION = 256 };
+enum { IN_LIST = 32, IN_MEMBER = 64, IN_HASH = 128, IN_POSITION = 256, IN_LOGIN = 512 };
 enum { IN_REQUEST = IN_CLIENT | IN_SEQUENCE | IN_SNAPSHOT | IN_TRANSFER | IN_LIST | IN_MEMBER };
 
 static inline bool is_not_empty(const char *text)
@@ -33,6 +33,7 @@ extern const struct raft_fields_shape raft_recipe_transfer_shape;
 extern const struct raft_fields_shape raft_recipe_member_shape;
 extern const struct raft_fields_shape raft_recipe_hash_shape;
 extern const struct raft_fields_shape raft_recipe_position_shape;
+extern const struct raft_fields_shape raft_recipe_login_shape;
 extern const struct raft_fields_shape raft_recipe_pairs_shape;
 
 /* Reads and checks a step of this form. needed_rule: the rule that the step must have; nullptr = it

@@ -24,6 +24,12 @@ static void append_json_string(struct raft_spec *spec, const char *text, const c
 /* Appends the absolute path of a file of `tls`. A symbolic link stays: it may be renewed. */
 static void append_tls_file(struct raft_fields *fields, const struct raft_tree *at)
 {
+    /* Such a file is created with the cluster. */
+    if (raft_text_starts_with(at->text, RAFT_RECIPE_IN_SHARED)) {
+        append_json_string(fields->into, at->text, "");
+        return;
+    }
+
     char folder[PATH_MAX];
     char path[PATH_MAX];
     raft_spec_find_folder(fields->file, folder);
@@ -227,7 +233,8 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
 {
     bool is_for_start = strcmp(top->key, "run") == 0 || strcmp(top->key, "files") == 0 ||
                         strcmp(top->key, "each") == 0 || strcmp(top->key, "env") == 0 ||
-                        strcmp(top->key, "helper") == 0 || strcmp(top->key, "add_args") == 0;
+                        strcmp(top->key, "helper") == 0 || strcmp(top->key, "add_args") == 0 ||
+                        strcmp(top->key, "before_start") == 0;
     for (const struct raft_tree *at = top; at != nullptr; at = find_next(at, top)) {
         for (const char *word = strstr(at->text, "{setup."); word != nullptr;
              word = strstr(word + 1, "{setup.")) {
@@ -303,7 +310,7 @@ static void check_rule_words(struct raft_fields *fields, const struct raft_tree 
 {
     static const char *const steps[] = {"probe",       "put",      "get",      "cas",
                                         "list",        "snapshot", "transfer", "setup",
-                                        "after_start", "hash",     "position"};
+                                        "after_start", "hash",     "position", "login"};
     bool has_steps = false;
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         has_steps |= strcmp(top->key, steps[i]) == 0;
@@ -394,6 +401,25 @@ static void check_position(struct raft_fields *fields, const struct raft_tree *r
     }
 }
 
+static void check_login(struct raft_fields *fields, const struct raft_tree *root,
+                        const struct raft_recipe *recipe)
+{
+    bool is_sent = false;
+    for (size_t i = 0; i < RAFT_RECIPE_HEADERS_MAX; i++) {
+        is_sent |= strstr(recipe->headers[i], RAFT_RECIPE_LOGIN) != nullptr;
+    }
+
+    const struct raft_tree *login = raft_tree_find(root, "login");
+    if (login != nullptr && !is_sent) {
+        raft_fields_complain(fields, login,
+                             "no header sends the token; add one, as in headers: "
+                             "{Authorization: '" RAFT_RECIPE_LOGIN "'}");
+    } else if (login == nullptr && is_sent) {
+        raft_fields_complain(fields, raft_tree_find(root, "headers"),
+                             RAFT_RECIPE_LOGIN " requires a login step");
+    }
+}
+
 static void check_helper(struct raft_fields *fields, const struct raft_tree *root)
 {
     static const char *const node_words[] = {"{id}", "{index}", "{host}", "{folder}", "{peers}"};
@@ -465,6 +491,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     check_requests(fields, root);
     check_list(fields, root);
     check_position(fields, root);
+    check_login(fields, root, recipe);
     check_helper(fields, root);
     check_all_vote(fields, root, recipe);
     check_members(fields, root, recipe);

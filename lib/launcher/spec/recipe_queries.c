@@ -49,6 +49,16 @@ bool raft_recipe_changes_members(const struct raft_recipe *recipe)
            recipe->members[RAFT_RECIPE_REMOVE].source != RAFT_RECIPE_NONE;
 }
 
+bool raft_recipe_has_tls(const struct raft_spec *spec)
+{
+    char why[256];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    bool has_tls = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK &&
+                   (recipe->tls_ca[0] != 0 || recipe->tls_cert[0] != 0);
+    free(recipe);
+    return has_tls;
+}
+
 bool raft_recipe_is_etcd(const struct raft_spec *spec)
 {
     char why[256];

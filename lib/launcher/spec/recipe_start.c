@@ -52,7 +52,9 @@ static bool uses_word(const struct raft_recipe_words *words, const char *word)
 
 static bool uses_shared_folder(const struct raft_recipe_words *words)
 {
-    return words->recipe->kept_count > 0 || uses_word(words, "{shared_folder}");
+    return words->recipe->kept_count > 0 ||
+           words->recipe->before_start.source != RAFT_RECIPE_NONE ||
+           uses_word(words, "{shared_folder}");
 }
 
 bool raft_recipe_has_own_hosts(const struct raft_spec *spec)

@@ -24,13 +24,14 @@ const struct raft_fields_shape raft_recipe_pairs_shape = {.types = RAFT_TYPE_MAP
 /* The kinds of step, other than probes, that allow each rule. */
 enum {
     FORMS_OK = IN_REQUEST,
-    FORMS_VALUE = IN_REQUEST | IN_HASH | IN_POSITION,
+    FORMS_VALUE = IN_REQUEST | IN_HASH | IN_POSITION | IN_LOGIN,
     FORMS_MISSING = IN_REQUEST,
     FORMS_DIFFERS = IN_REQUEST,
     FORMS_REFUSED = IN_REQUEST,
     FORMS_ERROR = IN_REQUEST,
     FORMS_REVISION = IN_HASH | IN_POSITION,
-    FORMS_BASIS = IN_HASH
+    FORMS_BASIS = IN_HASH,
+    FORMS_WHEN = IN_LOGIN
 };
 
 static const struct raft_fields_row step_rows[] = {
@@ -40,7 +41,7 @@ static const struct raft_fields_row step_rows[] = {
 #undef X
 #define X(name, text, purpose)                                                                     \
     {text, RULE(rules[RAFT_RECIPE_##name]), .forms = FORMS_##name, .about = ABOUT_RULE purpose},
-        RAFT_RECIPE_CLIENT_RULES(X) RAFT_RECIPE_REPLICA_RULES(X)
+        RAFT_RECIPE_CLIENT_RULES(X) RAFT_RECIPE_OTHER_RULES(X)
 #undef X
             {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP,
              .about = "An HTTP request, such as GET {port}/status."},
@@ -84,6 +85,7 @@ const struct raft_fields_shape raft_recipe_transfer_shape = ONE_STEP("transfer",
 const struct raft_fields_shape raft_recipe_member_shape = ONE_STEP("member", IN_MEMBER);
 const struct raft_fields_shape raft_recipe_hash_shape = ONE_STEP("hash", IN_HASH);
 const struct raft_fields_shape raft_recipe_position_shape = ONE_STEP("position", IN_POSITION);
+const struct raft_fields_shape raft_recipe_login_shape = ONE_STEP("login", IN_LOGIN);
 
 /* The first rows are the rules, in the order of their enum. */
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule)

@@ -30,6 +30,7 @@ struct raft_recipe_steps raft_recipe_find_steps(const struct raft_recipe *recipe
     add_steps(&steps, &recipe->transfer, 1, source);
     add_steps(&steps, &recipe->hash, 1, source);
     add_steps(&steps, &recipe->position, 1, source);
+    add_steps(&steps, &recipe->login, 1, source);
     add_steps(&steps, recipe->members, RAFT_RECIPE_MEMBER_STEPS_COUNT, source);
     add_steps(&steps, recipe->probes, recipe->probes_count, source);
     add_steps(&steps, recipe->setup.steps, recipe->setup.count, source);

@@ -10,7 +10,7 @@
 struct raft_recipe_steps {
     size_t count;
     const struct raft_recipe_step
-        *list[3 * RAFT_RECIPE_STEPS_MAX + RAFT_RECIPE_MEMBER_STEPS_COUNT + 8];
+        *list[3 * RAFT_RECIPE_STEPS_MAX + RAFT_RECIPE_MEMBER_STEPS_COUNT + 9];
 };
 
 /* Lists the steps that have this source. */

@@ -4,7 +4,9 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/assert.h"
 #include "base/text.h"
 #include "spec/command.h"
 #include "spec/recipe_placeholders.h"
@@ -80,6 +82,79 @@ bool raft_recipe_passes_to_step(const struct raft_recipe *recipe, const char *va
 
     return !recipe->has_step_env || is_listed(basic, variable) ||
            is_listed(recipe->step_env, variable);
+}
+
+static bool is_client_variable(const struct raft_recipe *recipe, const char *variable)
+{
+    for (uint32_t i = 0; i < recipe->client_env.count; i++) {
+        const char *name = recipe->client_env.list[i].name;
+        if (raft_text_starts_with(variable, name) && variable[strlen(name)] == '=') {
+            return true;
+        }
+    }
+    return false;
+}
+
+char **raft_recipe_add_client_env(const struct raft_recipe_words *words, char *const *variables)
+{
+    const struct raft_recipe_pairs *env = &words->recipe->client_env;
+    size_t count = 0;
+    while (variables[count] != nullptr) {
+        count++;
+    }
+
+    char **copy = raft_calloc(count + env->count + 1, sizeof *copy);
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!is_client_variable(words->recipe, variables[i])) {
+            copy[kept++] = raft_strdup(variables[i]);
+        }
+    }
+
+    for (uint32_t i = 0; i < env->count; i++) {
+        char *value = raft_recipe_text(words, env->list[i].text);
+        size_t bytes = strlen(env->list[i].name) + strlen(value) + sizeof "=";
+        copy[kept] = raft_malloc(bytes);
+        raft_text_format(copy[kept++], bytes, "%s=%s", env->list[i].name, value);
+        free(value);
+    }
+    return copy;
+}
+
+void raft_recipe_free_variables(char **variables)
+{
+    for (size_t i = 0; variables != nullptr && variables[i] != nullptr; i++) {
+        free(variables[i]);
+    }
+    free(variables);
+}
+
+static const char *find_refused_variable(const struct raft_recipe *recipe)
+{
+    for (char **variable = environ; *variable != nullptr; variable++) {
+        const char *equals = strchr(*variable, '=');
+        bool is_set = equals != nullptr && equals[1] != 0;
+        if (is_set && is_listed(recipe->refused_names, *variable)) {
+            return *variable;
+        }
+    }
+    return nullptr;
+}
+
+enum raft_error raft_recipe_check_variables(const struct raft_spec *spec, char *message,
+                                            size_t message_bytes)
+{
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    enum raft_error error = raft_recipe_read(spec, "recipe", recipe, message, message_bytes);
+    const char *variable = error == RAFT_OK ? find_refused_variable(recipe) : nullptr;
+    if (variable != nullptr) {
+        error = raft_text_fail(message, message_bytes, RAFT_INVALID,
+                               "the recipe refuses the variable %.*s: %s",
+                               (int)strcspn(variable, "="), variable, recipe->refusal);
+    }
+
+    free(recipe);
+    return error;
 }
 
 /* Returns whether a command has a flag of Go's flag package, with one or two dashes. */

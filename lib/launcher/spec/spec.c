@@ -426,6 +426,11 @@ enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, siz
         if (problem != nullptr) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "nodes[%u].%s", i, problem);
         }
+
+        if (raft_command_check_refused(spec, spec->nodes[i].arguments, message, message_bytes) !=
+            RAFT_OK) {
+            return RAFT_INVALID;
+        }
     }
 
     if (!are_founders_ascending(spec)) {

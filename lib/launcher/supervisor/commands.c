@@ -126,6 +126,10 @@ static struct raft_json *store_change(struct raft_supervisor *supervisor,
         return raft_control_fail(request->verb, EXIT_USAGE, "%.400s", why);
     }
 
+    if (raft_spec_check(&wanted, why, sizeof why) != RAFT_OK) {
+        return raft_control_fail(request->verb, EXIT_USAGE, "%.400s", why);
+    }
+
     if (raft_supervisor_set_spec(supervisor, &wanted, why, sizeof why) != RAFT_OK) {
         return raft_control_fail(request->verb, EXIT_FALSE, "%.400s", why);
     }

@@ -74,6 +74,10 @@ bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why, size_t 
         }
     }
 
+    if (!raft_probe_rules_init(&caller->login_rules, &recipe->login, why, why_bytes)) {
+        return false;
+    }
+
     for (uint32_t i = 0; i < recipe->kept_count; i++) {
         char reason[400];
         caller->kept[i] = raft_probe_field_make(recipe->kept[i].rule, reason, sizeof reason);
@@ -104,6 +108,10 @@ void raft_probe_caller_finish(struct raft_probe_caller *caller)
         free(caller->headers[i]);
         caller->headers[i] = nullptr;
     }
+
+    raft_probe_rules_finish(&caller->login_rules);
+    free(caller->token);
+    caller->token = nullptr;
 
     raft_proto_free(&caller->loaded_proto);
     caller->proto = nullptr;
@@ -153,9 +161,29 @@ static bool open_rpc(const struct raft_probe_caller *caller, const struct raft_r
     return is_open;
 }
 
-/* Adds the headers, and passes the request to the host. False: `why` says why not. */
-static bool send_request(struct raft_probe_caller *caller, const struct raft_recipe_step *step,
-                         struct raft_probe_request request, char *why)
+/* Returns nullptr if the header needs a value that is not known yet. */
+static char *make_header(const struct raft_probe_caller *caller, const char *written)
+{
+    const char *login = strstr(written, RAFT_RECIPE_LOGIN);
+    if (login == nullptr) {
+        /* A header without a value of `setup` is sent as it is written. */
+        return strstr(written, "{setup.") != nullptr ? raft_recipe_header(&caller->words, written)
+                                                     : raft_strdup(written);
+    }
+
+    if (caller->token == nullptr) {
+        return nullptr;
+    }
+
+    size_t bytes = strlen(written) + strlen(caller->token);
+    char *header = raft_malloc(bytes);
+    raft_text_format(header, bytes, "%.*s%s%s", (int)(login - written), written, caller->token,
+                     login + strlen(RAFT_RECIPE_LOGIN));
+    return header;
+}
+
+bool raft_probe_send(struct raft_probe_caller *caller, const struct raft_recipe_step *step,
+                     struct raft_probe_request request, char why[RAFT_PROBE_TEXT_BYTES])
 {
     const struct raft_spec *spec = caller->words.spec;
     const struct raft_recipe *recipe = caller->words.recipe;
@@ -163,14 +191,11 @@ static bool send_request(struct raft_probe_caller *caller, const struct raft_rec
     char cluster[sizeof recipe->identity + 32];
     size_t count = 0;
 
-    /* A header without a value of `setup` is sent as it is written. */
     for (size_t i = 0; i < RAFT_RECIPE_HEADERS_MAX; i++) {
         const char *written = recipe->headers[i];
         if (written[0] != 0) {
             free(caller->headers[i]);
-            caller->headers[i] = strstr(written, "{setup.") != nullptr
-                                     ? raft_recipe_header(&caller->words, written)
-                                     : raft_strdup(written);
+            caller->headers[i] = make_header(caller, written);
             request.headers[count++] = caller->headers[i];
         }
     }
@@ -233,7 +258,12 @@ static bool send_step(struct raft_probe_caller *caller, const struct raft_recipe
     request.body = (struct raft_span){filled->data, filled->data_bytes};
     request.is_json = filled->is_json;
     request.timeout_ms = request.timeout_ms != 0 ? MIN(request.timeout_ms, limit_ms) : limit_ms;
-    return send_request(caller, step, request, why);
+
+    const struct raft_recipe_step *login = &words->recipe->login;
+    if (login->source != RAFT_RECIPE_NONE && step != login && step->source == RAFT_RECIPE_HTTP) {
+        return raft_probe_send_with_login(caller, step, request, why);
+    }
+    return raft_probe_send(caller, step, request, why);
 }
 
 bool raft_probe_call(struct raft_probe_caller *caller, const struct raft_recipe_step *step,

@@ -6,6 +6,7 @@
  *
  *     caller.c    turns a step into a request, and quotes responses without their secrets
  *     requests.c  runs the steps that clients ask for, such as put, transfer and hash
+ *     login.c     repeats a request after a login, if the server asks for one
  *     setup.c     runs `setup` and `after_start`
  *     check.c     checks a recipe before any server starts (check.h)
  *     poller.c    runs the probes (poller.h)
@@ -85,6 +86,8 @@ struct raft_probe_caller {
     char *headers[RAFT_RECIPE_HEADERS_MAX]; /* as last sent; nullptr = a value of `setup` is missing
                                              */
     struct raft_probe_rules rules[RAFT_PROBE_OPS];
+    struct raft_probe_rules login_rules;
+    char *token; /* from the last login; nullptr = there is none */
     bool has_warned_of_rules;
     uint32_t open_count; /* requests of clients that wait for the server */
     struct raft_probe_field *kept[RAFT_RECIPE_KEPT_MAX];
@@ -107,6 +110,13 @@ void raft_probe_caller_finish(struct raft_probe_caller *caller);
 bool raft_probe_call(struct raft_probe_caller *caller, const struct raft_recipe_step *step,
                      const struct raft_kv_command *kv, struct raft_probe_request request,
                      char why[RAFT_PROBE_TEXT_BYTES]);
+/* These two are for caller.c and login.c. The first adds the headers to a request and passes it to
+ * the host. The second also logs in and repeats an HTTP request if the response asks for that. */
+bool raft_probe_send(struct raft_probe_caller *caller, const struct raft_recipe_step *step,
+                     struct raft_probe_request request, char why[RAFT_PROBE_TEXT_BYTES]);
+bool raft_probe_send_with_login(struct raft_probe_caller *caller,
+                                const struct raft_recipe_step *step,
+                                struct raft_probe_request request, char why[RAFT_PROBE_TEXT_BYTES]);
 /* Copies the beginning of a response into text, with *** for each secret. Returns the copy. */
 struct raft_span raft_probe_quote(const struct raft_probe_caller *caller, struct raft_span answer,
                                   char *text, size_t bytes);

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "probe/caller.h"
 
 static const char *choose(const char *text, const char *otherwise)
@@ -31,25 +32,54 @@ static char **select_variables(const struct raft_recipe *recipe)
     return selected;
 }
 
+static char **make_environment(const struct raft_probe_caller *caller, raft_id node)
+{
+    struct raft_recipe_words words = caller->words;
+    words.node = raft_spec_find(words.spec, node);
+
+    char **selected = words.recipe->has_step_env ? select_variables(words.recipe) : nullptr;
+    char **environment =
+        raft_recipe_add_client_env(&words, selected != nullptr ? selected : environ);
+    free(selected);
+    return environment;
+}
+
+/* Returns the path of a file of `tls`, or nullptr. It may lie in `path`. */
+static const char *find_tls_file(const struct raft_probe_caller *caller, const char *given,
+                                 char path[PATH_MAX])
+{
+    if (!raft_text_starts_with(given, RAFT_RECIPE_IN_SHARED)) {
+        return choose(given, nullptr);
+    }
+
+    raft_recipe_shared_path(caller->words.folder, given + strlen(RAFT_RECIPE_IN_SHARED), path);
+    return path;
+}
+
 static const char *send_request(struct raft_probe_caller *caller,
                                 struct raft_probe_request *request)
 {
     const struct raft_recipe *recipe = caller->words.recipe;
     request->folder = choose(caller->words.spec->program_folder, caller->words.folder);
 
-    /* The program curl reads these variables, but its library does not. */
-    request->ca = choose(
-        recipe->tls_ca, choose(getenv("CURL_CA_BUNDLE"), choose(getenv("SSL_CERT_FILE"), nullptr)));
-    request->cert = choose(recipe->tls_cert, nullptr);
-    request->key = choose(recipe->tls_key, nullptr);
+    char ca[PATH_MAX];
+    char cert[PATH_MAX];
+    char key[PATH_MAX];
+    request->cert = find_tls_file(caller, recipe->tls_cert, cert);
+    request->key = find_tls_file(caller, recipe->tls_key, key);
 
-    bool is_limited = request->argv != nullptr && recipe->has_step_env;
-    char **environment = is_limited ? select_variables(recipe) : nullptr;
+    /* The program curl reads these variables, but its library does not. */
+    request->ca =
+        choose(find_tls_file(caller, recipe->tls_ca, ca),
+               choose(getenv("CURL_CA_BUNDLE"), choose(getenv("SSL_CERT_FILE"), nullptr)));
+
+    char **environment =
+        request->argv != nullptr ? make_environment(caller, request->node) : nullptr;
     request->environment = environment;
 
     caller->words.request_number++;
     raft_probe_ask(caller->context, request);
-    free(environment);
+    raft_recipe_free_variables(environment);
     return nullptr;
 }
 

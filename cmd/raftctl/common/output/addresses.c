@@ -69,17 +69,23 @@ void addresses_prepare(const struct call *call, struct addresses *addresses)
     }
 }
 
+char *addresses_fill(const struct call *call, const struct addresses *addresses, uint32_t index,
+                     const char *format)
+{
+    char folder[PATH_MAX];
+    raft_id id = addresses->nodes.ids[index];
+    raft_paths_node_data(&call->paths, id, folder, sizeof folder);
+
+    const struct raft_recipe_words words = {&addresses->recipe, &addresses->spec,
+                                            raft_spec_find(&addresses->spec, id), .folder = folder};
+    return raft_recipe_text(&words, format);
+}
+
 void addresses_print(const struct call *call, const struct addresses *addresses)
 {
     const struct raft_target *nodes = &addresses->nodes;
     for (uint32_t i = 0; i < nodes->count; i++) {
-        char folder[PATH_MAX];
-        raft_paths_node_data(&call->paths, nodes->ids[i], folder, sizeof folder);
-        const struct raft_recipe_words words = {&addresses->recipe, &addresses->spec,
-                                                raft_spec_find(&addresses->spec, nodes->ids[i]),
-                                                .folder = folder};
-
-        char *text = raft_recipe_text(&words, addresses->format);
+        char *text = addresses_fill(call, addresses, i, addresses->format);
         printf("%s%c", text, i + 1 < nodes->count ? ',' : '\n');
         free(text);
     }

@@ -21,6 +21,10 @@ struct addresses {
 /* Takes the format from --format or the recipe. Ends the program if a node lacks a port of it. */
 void addresses_prepare(const struct call *call, struct addresses *addresses);
 
+/* Fills in a format for the node at this index of `nodes`. The caller frees the result. */
+char *addresses_fill(const struct call *call, const struct addresses *addresses, uint32_t index,
+                     const char *format);
+
 /* Prints the addresses on one line, separated by commas. */
 void addresses_print(const struct call *call, const struct addresses *addresses);
 

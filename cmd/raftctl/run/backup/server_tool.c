@@ -52,7 +52,6 @@ static bool find_program(const struct call *call, const struct raft_recipe_words
                                      sizeof why) == RAFT_OK;
 }
 
-/* The first variable is PATH, and the caller frees it and the list. */
 static char **make_environment(const struct call *call, const struct raft_recipe_words *words,
                                char *const *variables)
 {
@@ -79,7 +78,11 @@ static char **make_environment(const struct call *call, const struct raft_recipe
             environment[kept++] = variables[i];
         }
     }
-    return environment;
+
+    char **complete = raft_recipe_add_client_env(words, environment);
+    free(environment[0]);
+    free(environment);
+    return complete;
 }
 
 /* Tools print their error last, after any lines of progress. */
@@ -159,8 +162,7 @@ static int run_command(const struct call *call, const struct raft_recipe_words *
     raft_program_end(&program);
     raft_file_close(&input);
     raft_file_close(&output);
-    free(environment[0]);
-    free(environment);
+    raft_recipe_free_variables(environment);
     return code;
 }
 

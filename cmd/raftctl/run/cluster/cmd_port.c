@@ -2,8 +2,11 @@
  *
  * port: prints the addresses at which clients reach the nodes.
  */
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/buffer.h"
+#include "base/quote.h"
 #include "command/arguments.h"
 #include "output/addresses.h"
 
@@ -12,6 +15,7 @@ static int run_port(struct call *call);
 static const struct option_row port_options[] = {
     TEXT_OPTION(0, "format", "TEXT", nullptr,
                 "template for each address, such as '{host}:{port3}'"),
+    FLAG_OPTION(0, "env", "print the variables for the server's own client, as shell commands"),
     {.kind = OPTION_END},
 };
 
@@ -26,7 +30,8 @@ const struct command command_port = {
                "\n"
                "Examples:\n"
                "  raftctl port leader\n"
-               "  etcdctl --endpoints \"$(raftctl port)\" member list",
+               "  etcdctl --endpoints \"$(raftctl port)\" member list\n"
+               "  eval \"$(raftctl port --env)\"",
     .options = port_options,
     .completes = "targets",
     .completes_rest = "targets",
@@ -57,15 +62,56 @@ static int find_target(const struct call *call, const struct raft_spec *spec,
     return strcmp(text, "all") == 0 ? EXIT_DONE : call_stored_node(call, spec, text, target->ids);
 }
 
+/* A value that differs between the nodes becomes a list with commas. */
+static void print_variable(const struct call *call, const struct addresses *addresses,
+                           const char *name, const char *format)
+{
+    struct raft_buffer list = {};
+    char *first = addresses_fill(call, addresses, 0, format);
+    bool differs = false;
+    for (uint32_t i = 0; i < addresses->nodes.count; i++) {
+        char *value = addresses_fill(call, addresses, i, format);
+        differs |= strcmp(value, first) != 0;
+        raft_buffer_add(&list, value, strlen(value));
+        raft_buffer_add(&list, i + 1 < addresses->nodes.count ? "," : "", 1);
+        free(value);
+    }
+
+    printf("export %s=%s\n", name, raft_quote_word(differs ? list.data : first).text);
+    free(first);
+    free(list.data);
+}
+
+static void print_variables(const struct call *call, const struct addresses *addresses)
+{
+    const struct raft_recipe_pairs *env = &addresses->recipe.client_env;
+    if (env->count == 0) {
+        fatal(call, EXIT_USAGE,
+              "--env requires a recipe with the field client_env, such as etcd or etcd-tls");
+    }
+
+    for (uint32_t i = 0; i < env->count && addresses->nodes.count > 0; i++) {
+        print_variable(call, addresses, env->list[i].name, env->list[i].text);
+    }
+}
+
 static int run_port(struct call *call)
 {
     static struct addresses addresses;
+    bool wants_variables = options_given(&call->options, "env");
+    if (wants_variables && options_given(&call->options, "format")) {
+        fatal(call, EXIT_USAGE, "--env and --format cannot be combined");
+    }
 
     must(call_open(call, true));
     must(call_spec(call, &addresses.spec));
     must(find_target(call, &addresses.spec, &addresses.nodes));
 
     addresses_prepare(call, &addresses);
-    addresses_print(call, &addresses);
+    if (wants_variables) {
+        print_variables(call, &addresses);
+    } else {
+        addresses_print(call, &addresses);
+    }
     return EXIT_DONE;
 }

@@ -14,9 +14,10 @@
 void up_like_add_flags(struct up *up, char *const *flags, size_t count)
 {
     const struct call *call = up->call;
-    char message[256] = "";
+    char message[512] = "";
     const char *recipe = cluster_file_recipe(call, options_text(&call->options, "like", ""));
-    const char *run = cluster_file_read(call, recipe, false)->spec.program;
+    const struct raft_spec *installed = &cluster_file_read(call, recipe, false)->spec;
+    const char *run = installed->program;
     size_t head = raft_command_flags_offset(run);
     (void)snprintf(up->program, sizeof up->program, "%.*s", (int)head, run);
 
@@ -25,6 +26,9 @@ void up_like_add_flags(struct up *up, char *const *flags, size_t count)
         fatal(call, EXIT_USAGE, "%s", message);
     }
     raft_text_format(up->like.flags, sizeof up->like.flags, "%s", up->program + head);
+    must_succeed(call,
+                 raft_command_check_refused(installed, up->program + head, message, sizeof message),
+                 message);
 
     if (strlen(up->program) + strlen(run + head) >= sizeof up->program) {
         fatal(call, EXIT_USAGE, "the command line of the server is too long");
@@ -98,6 +102,14 @@ void up_like_adopt(struct up *up, const struct raft_spec *stored)
     if (!has_same_steps && up->file->digest != stored->file &&
         !up_runs_same_server(wanted, stored->program)) {
         return;
+    }
+
+    /* A cluster that kept its recipe would seem to have TLS, or to lack it. */
+    if (raft_recipe_has_tls(installed) != raft_recipe_has_tls(stored)) {
+        fatal(up->call, EXIT_USAGE,
+              "cluster %s was created %s TLS, which its data depends on; choose another name with "
+              "-c, or delete its data with --fresh",
+              up->call->paths.name, raft_recipe_has_tls(stored) ? "with" : "without");
     }
 
     bool is_current = has_same_steps && (up->file->digest == stored->file ||

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A server's tokens expire, and it may forget them. So a request is sent with the last token, and
+ * only a response that matches the rule `when` causes a login. The request is then sent once more.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/text.h"
+#include "probe/caller.h"
+
+/* A request that may have to be repeated. It owns the texts that `request` points to. */
+struct attempt {
+    struct raft_probe_caller *caller;
+    const struct raft_recipe_step *step;
+    struct raft_probe_request request;
+};
+
+static void free_attempt(struct attempt *attempt)
+{
+    free((void *)attempt->request.method);
+    free((void *)attempt->request.url);
+    free((void *)attempt->request.body.data);
+    free(attempt);
+}
+
+/* The server has turned the request away, so it has had no effect. */
+static void fail(struct attempt *attempt, const char *why)
+{
+    struct raft_probe_answer answer = {.failure = why, .text.bytes = {"", 0}};
+    attempt->request.done(attempt->request.context, &answer);
+    raft_json_free(&answer.text.json);
+    free_attempt(attempt);
+}
+
+/* A line break would begin another header. */
+static char *read_token(const struct raft_probe_caller *caller, struct raft_probe_answer *answer)
+{
+    if (!answer->is_success) {
+        return nullptr;
+    }
+
+    char *token =
+        raft_probe_field_read(caller->login_rules.fields[RAFT_RECIPE_VALUE], &answer->text);
+    if (token != nullptr && (token[0] == 0 || strpbrk(token, "\r\n") != nullptr)) {
+        free(token);
+        return nullptr;
+    }
+    return token;
+}
+
+static void take_login(void *context, struct raft_probe_answer *answer)
+{
+    struct attempt *attempt = context;
+    struct raft_probe_caller *caller = attempt->caller;
+
+    /* The old token is dropped in any case, because the server may no longer want one. */
+    free(caller->token);
+    caller->token = read_token(caller, answer);
+
+    /* A successful response is not quoted, because it has the token. */
+    char why[RAFT_PROBE_TEXT_BYTES] = "the value rule of the recipe's login finds no token";
+    if (!answer->is_success) {
+        raft_probe_describe(caller, caller->words.node->id, "login", answer, false, why);
+    }
+
+    if (caller->token == nullptr ||
+        !raft_probe_send(caller, attempt->step, attempt->request, why)) {
+        fail(attempt, why);
+        return;
+    }
+    free_attempt(attempt);
+}
+
+/* A successful response may contain any text of a client. */
+static bool asks_for_login(const struct raft_probe_caller *caller, struct raft_probe_answer *answer)
+{
+    return answer->failure == nullptr && !answer->is_success &&
+           raft_probe_field_holds(caller->login_rules.fields[RAFT_RECIPE_WHEN], &answer->text);
+}
+
+static void take_first_answer(void *context, struct raft_probe_answer *answer)
+{
+    struct attempt *attempt = context;
+    struct raft_probe_caller *caller = attempt->caller;
+    if (!asks_for_login(caller, answer)) {
+        attempt->request.done(attempt->request.context, answer);
+        free_attempt(attempt);
+        return;
+    }
+
+    char why[RAFT_PROBE_TEXT_BYTES];
+    const struct raft_probe_request login = {.is_write = true,
+                                             .until = caller->login_rules.until,
+                                             .timeout_ms = attempt->request.timeout_ms,
+                                             .done = take_login,
+                                             .context = attempt};
+    if (!raft_probe_call(caller, &caller->words.recipe->login, nullptr, login, why)) {
+        fail(attempt, why);
+    }
+}
+
+bool raft_probe_send_with_login(struct raft_probe_caller *caller,
+                                const struct raft_recipe_step *step,
+                                struct raft_probe_request request, char why[RAFT_PROBE_TEXT_BYTES])
+{
+    char *body = raft_malloc(request.body.bytes + 1);
+    memcpy(body, request.body.bytes > 0 ? request.body.data : "", request.body.bytes);
+
+    struct attempt *attempt = raft_malloc(sizeof *attempt);
+    *attempt = (struct attempt){caller, step, request};
+    attempt->request.method = raft_strdup(request.method);
+    attempt->request.url = raft_strdup(request.url);
+    attempt->request.body.data = body;
+
+    request.done = take_first_answer;
+    request.context = attempt;
+    if (!raft_probe_send(caller, step, request, why)) {
+        free_attempt(attempt);
+        return false;
+    }
+    return true;
+}
