@@ -39,13 +39,13 @@ cas:
   differs: .responses.0.response_range.count
   missing: '"response_range":\{"header":\{[^}]*\}\}'
 transfer: {http: 'POST https://{host}:{port2}/v3/maintenance/transfer-leadership', body: '{"targetID":"{to.self}"}', ok: '^\{(?:\}|"header")'}
-# After a compaction that leaves no key, etcd's versions hash the same data differently.
+# If no key is left, etcd also hashes what a compaction has not deleted yet, or has kept in another version.
 hash:
   command: >-
     sh -c 'hash=$(etcdctl endpoint hashkv --rev {revision} --command-timeout 25s -w json) || exit;
     case $hash in *\"compact_revision\":-1*) ;;
     *) etcdctl get "" --prefix --keys-only --limit 1 --consistency s --rev {revision} | grep -qa . ||
-    { echo no key has outlived the compaction; exit 1; };; esac; echo "$hash"'
+    { printf "a compacted store without keys has no hash that all versions agree on"; exit 1; };; esac; echo "$hash"'
   value: '"hash":(\d+)'
   revision: '"revision":(\d+)'
   basis: '"compact_revision":(-?\d+)'

@@ -144,6 +144,10 @@ static const char *find_refused_variable(const struct raft_recipe *recipe)
 enum raft_error raft_recipe_check_variables(const struct raft_spec *spec, char *message,
                                             size_t message_bytes)
 {
+    if (!raft_spec_has_servers(spec)) {
+        return RAFT_OK;
+    }
+
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     enum raft_error error = raft_recipe_read(spec, "recipe", recipe, message, message_bytes);
     const char *variable = error == RAFT_OK ? find_refused_variable(recipe) : nullptr;

@@ -162,7 +162,8 @@ static bool open_rpc(const struct raft_probe_caller *caller, const struct raft_r
 }
 
 /* Returns nullptr if the header needs a value that is not known yet. */
-static char *make_header(const struct raft_probe_caller *caller, const char *written)
+static char *make_header(const struct raft_probe_caller *caller,
+                         const struct raft_recipe_step *step, const char *written)
 {
     const char *login = strstr(written, RAFT_RECIPE_LOGIN);
     if (login == nullptr) {
@@ -171,7 +172,8 @@ static char *make_header(const struct raft_probe_caller *caller, const char *wri
                                                      : raft_strdup(written);
     }
 
-    if (caller->token == nullptr) {
+    /* A server may refuse even a login that comes with an outdated token. */
+    if (caller->token == nullptr || step == &caller->words.recipe->login) {
         return nullptr;
     }
 
@@ -195,7 +197,7 @@ bool raft_probe_send(struct raft_probe_caller *caller, const struct raft_recipe_
         const char *written = recipe->headers[i];
         if (written[0] != 0) {
             free(caller->headers[i]);
-            caller->headers[i] = make_header(caller, written);
+            caller->headers[i] = make_header(caller, step, written);
             request.headers[count++] = caller->headers[i];
         }
     }

@@ -173,6 +173,10 @@ static void report_last_tests(const struct chaos *chaos, int code, struct raft_j
         report_fact(chaos, not_checked, "not checked:", "values", text);
     }
 
+    if (chaos->checks.are_replicas_equal) {
+        report_fact(chaos, json, "compared the", "replicas", chaos->checks.replicas);
+    }
+
     raft_json_add_id(json, "behind", 'n', chaos->behind);
     undo_write_nodes(&chaos->before, chaos->unproven, text, sizeof text);
     if (code == EXIT_DONE && text[0] != 0) {

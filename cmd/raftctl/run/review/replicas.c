@@ -18,7 +18,7 @@ enum { ROUNDS = 3, POSITION_MS = 3000, WHY_BYTES = 320 };
 
 #define CAUSES                                                                                     \
     "a bug in the server, or between two of its versions, has made a node skip, repeat or "        \
-    "misapply an entry; a node's files are damaged"
+    "misapply an entry; a node's files were damaged or edited"
 
 enum standing { UNDECIDED, SILENT, SAME, OTHER };
 
@@ -391,12 +391,13 @@ static const struct raft_recipe *find_recipe(struct call *call)
     return recipe.hash.source != RAFT_RECIPE_NONE ? &recipe : nullptr;
 }
 
+/* Clients get different data from these nodes, so the verdict stands even after an edit. */
 static void store_verdict(const struct raft_shm *shm, const char *text)
 {
     struct raft_view_checks checks;
     raft_view_checks_init(&checks);
     raft_view_checks_accuse(&checks, shm, RAFT_LIVE_STATE_MACHINE, text,
-                            &(struct raft_view_rule){.causes = CAUSES});
+                            &(struct raft_view_rule){.causes = CAUSES, .is_of_clients = true});
     raft_view_checks_finish(&checks);
 }
 

@@ -146,6 +146,9 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
     }
 
     error = up_commands_find(up, spec, message, message_bytes);
+    if (error == RAFT_OK) {
+        error = raft_recipe_check_variables(spec, message, message_bytes);
+    }
     if (error != RAFT_OK) {
         return error;
     }
@@ -706,6 +709,12 @@ void up_prepare_data(struct up *up)
     }
     if (has_new_links) {
         up_links_require(up, &spec);
+    }
+
+    /* The servers of a stopped cluster will get the environment of this command. */
+    if (!up->runs) {
+        char message[512];
+        must_succeed(call, raft_recipe_check_variables(&spec, message, sizeof message), message);
     }
 
     update_names(up, &spec, is_file_new);

@@ -47,7 +47,7 @@ const struct command command_check = {
                "  log_matching          Entries with the same index and term are equal.\n"
                "  leader_completeness   A leader's log contains all committed entries.\n"
                "  state_machine_safety  Nodes that have applied the same index have the same\n"
-               "                        state.\n"
+               "                        state. Servers such as etcd are asked for a hash.\n"
                "  monotone              A running node's term and commit index never decrease.\n"
                "  promises              A node never loses a vote or an acknowledged entry.\n"
                "  self_checks           No built-in node has failed an internal assertion.\n"

@@ -306,6 +306,9 @@ static void the_steps_get_credentials_but_no_address(void **state)
         {"etcd",
          {"ETCDCTL_DISCOVERY_SRV=x", "ETCDCTL_CACERT=x", "ETCD_DATA_DIR=/x"},
          "ETCDCTL_USER=x"},
+        {"etcd-tls",
+         {"ETCDCTL_DISCOVERY_SRV=x", "ETCDCTL_USER=x", "ETCD_DATA_DIR=/x"},
+         "ETCD_DATA_DIR=data"},
         {"consul", {"CONSUL_HTTP_SSL=1", "CONSUL_CACERT=x", "HTTP_PROXY=x"}, "CONSUL_HTTP_TOKEN=x"},
         {"vault", {"BAO_ADDR=x", "BAO_TOKEN=x", "VAULT_AGENT_ADDR=x"}, "PATH=x"},
         {"mongodb", {"BASH_ENV=x"}, "MONGODB_WRITE_CONCERN=1"},
@@ -324,10 +327,53 @@ static void the_steps_get_credentials_but_no_address(void **state)
     }
 }
 
+/* Returns what follows the address of a step's target. */
+static const char *skip_address(const char *target)
+{
+    const char *port = strstr(target, "{port");
+    return port != nullptr ? port : target;
+}
+
+static void expect_same_step(const struct raft_recipe_step *plain,
+                             const struct raft_recipe_step *secured)
+{
+    assert_string_equal(skip_address(plain->target), skip_address(secured->target));
+    assert_memory_equal(plain->rules, secured->rules, sizeof plain->rules);
+}
+
+static void both_recipes_of_etcd_have_the_same_steps(void **state)
+{
+    static struct raft_recipe plain;
+    (void)state;
+    load(CHECKOUT "/clusters/recipes/etcd.yaml");
+    plain = recipe;
+    load(CHECKOUT "/clusters/recipes/etcd-tls.yaml");
+
+    assert_int_equal(plain.probes_count, recipe.probes_count);
+    for (uint32_t i = 0; i < plain.probes_count; i++) {
+        expect_same_step(&plain.probes[i], &recipe.probes[i]);
+    }
+    for (size_t i = 0; i < RAFT_RECIPE_MEMBER_STEPS_COUNT; i++) {
+        expect_same_step(&plain.members[i], &recipe.members[i]);
+    }
+
+    expect_same_step(&plain.put, &recipe.put);
+    expect_same_step(&plain.get, &recipe.get);
+    expect_same_step(&plain.cas, &recipe.cas);
+    expect_same_step(&plain.transfer, &recipe.transfer);
+    expect_same_step(&plain.hash, &recipe.hash);
+    expect_same_step(&plain.position, &recipe.position);
+    expect_same_step(&plain.backup.step, &recipe.backup.step);
+    assert_string_equal(plain.removed, recipe.removed);
+    assert_string_equal(plain.fixed, recipe.fixed);
+    assert_string_equal(plain.once, recipe.once);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_steps_get_credentials_but_no_address),
+        cmocka_unit_test(both_recipes_of_etcd_have_the_same_steps),
         cmocka_unit_test(zookeeper_gives_the_whole_value_or_none),
         cmocka_unit_test(a_value_of_zookeeper_cannot_hide_its_key),
         cmocka_unit_test(the_leader_of_nats_is_that_of_the_stream_kv),

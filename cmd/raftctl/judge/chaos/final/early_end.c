@@ -166,6 +166,5 @@ int chaos_end_early(struct chaos *chaos)
     chaos->must_judge = true;
     code = chaos_watch(chaos);
 
-    /* The replicas come to rest only if all nodes are connected. */
-    return goes_on(chaos, code) && !chaos->is_excused ? chaos_compare_replicas(chaos) : code;
+    return goes_on(chaos, code) ? chaos_compare_replicas(chaos) : code;
 }

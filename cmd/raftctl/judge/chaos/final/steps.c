@@ -149,7 +149,9 @@ int chaos_compare_replicas(struct chaos *chaos)
         chaos_clients_pause(chaos->clients);
     }
 
-    int code = has_digest ? await_rest(chaos) : EXIT_DONE;
+    /* The replicas come to rest only if all nodes are connected. */
+    bool can_rest = !chaos->ends_early || !chaos->is_excused;
+    int code = has_digest && can_rest ? await_rest(chaos) : EXIT_DONE;
     if (!has_hash || !goes_on(chaos, code)) {
         return code;
     }

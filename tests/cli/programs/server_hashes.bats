@@ -1,0 +1,100 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# A recipe's steps hash and position, on etcd and on a stand-in whose responses are files.
+# bats file_tags=programs,needs:etcd
+load ../cli.bash
+load ../helpers.bash
+
+damage() { "$CHECKOUT/tests/programs/servers/etcd_damage.py" "$(raftctl port "$1" --format '{folder}')/$1.etcd/member/snap/db" "${@:2}"; }
+
+# Each node prints its file hash.ID. A request for an earlier revision reads hash.ID.REVISION.
+up_stand_in() {
+  cat > hash << 'END'
+#!/bin/sh
+file=$(dirname "$0")/hash.$1
+[ "$2" = 0 ] || [ ! -e "$file.$2" ] || file=$file.$2
+sed "s/FLEETING/$$/" "$file"
+END
+  chmod +x hash
+  cat > recipe.yaml << END
+run: sh -c 'case \$0 in 1) echo is leader;; *) echo is follower;; esac; exec sleep 600' {id} {port}
+probe: {file: log, role: 'is (\w+)'}
+hash: {command: '$PWD/hash {id} {revision}', revision: '^(\d+)', basis: 'on (\w+)', value: 'is (\w+)'}
+END
+  cluster_up 3 -f recipe.yaml
+  echo '7 on 1 is a' | tee hash.1 hash.2 > hash.3
+}
+
+@test "hashes count only at one revision and on one basis, and if a second reading repeats them" {
+  up_stand_in
+  echo '9 on 1 is b' > hash.2
+  echo '7 on 1 is a' > hash.2.7
+  run -0 raftctl check
+  assert_line --regexp '^state_machine_safety +ok .*n1, n2 and n3 have the same hash$'
+
+  for response in '7 on 2 is c' '7 on 1 is FLEETING' 'no hash'; do
+    echo "$response" > hash.3
+    run -0 raftctl check
+    assert_line --regexp '^state_machine_safety +ok .*n1 and n2 have the same hash; the data of n3 was not compared'
+  done
+
+  echo '7 on 1 is c' > hash.3
+  raftctl pause n3
+  run -0 raftctl check
+  raftctl resume n3
+
+  raftctl allow violation
+  run -10 raftctl check
+  assert_output --partial 'the data of n3 differs from that of n1 and n2'
+}
+
+@test "a hash step needs its revision" {
+  printf '%s\n' "run: sleep {port}" "hash: {http: 'GET {port}/hash', value: .hash, revision: .revision}" > recipe.yaml
+  run -2 raftctl config recipe.yaml
+  assert_output --partial '{revision}'
+}
+
+@test "etcd: a member with another value is not converged, and fails check and chaos" {
+  cluster_up 3 --like etcd
+  must_put balance AAAAAAAA1000
+  raftctl wait healthy converged
+  raftctl stop n3
+  damage n3 value AAAAAAAA1000 AAAAAAAA9000
+  raftctl start n3
+  raftctl wait healthy
+  assert_equal "$(etcdctl --endpoints "$(raftctl port n3)" get balance --print-value-only)" AAAAAAAA9000
+
+  raftctl allow --always violation
+  run -10 raftctl chaos --faults none --for 1s
+  assert_output --partial 'the data of n3 differs from that of n1 and n2'
+  run -10 raftctl check
+  run -1 raftctl assert converged
+  run -124 raftctl wait converged -t 2
+  raftctl assert 'not converged'
+
+  raftctl kill n3
+  raftctl wait converged
+}
+
+@test "etcd: a member that has skipped a write fails the test at its end" {
+  write_tests skipped.bats << 'END'
+teardown() { cluster_down; }
+ATtest "skips a write" {
+  cluster_up 3 --like etcd
+  raftctl put a 1
+  wait_for healthy converged
+  raftctl stop n3
+  raftctl put b 2
+  commit=$(etcdctl --endpoints "$(raftctl port leader)" endpoint status | cut -d , -f 8)
+  "$DAMAGE" "$(raftctl port n3 --format '{folder}')/n3.etcd/member/snap/db" skip $commit
+  raftctl start n3
+  etcdctl --endpoints "$(raftctl port n3)" --command-timeout 60s --dial-timeout 60s get b > "$FOUND"
+  until [[ $(etcdctl --endpoints "$(raftctl port)" endpoint status | cut -d , -f 8,9 | sort -u | wc -l) == 1 ]]; do sleep 0.05; done
+  wait_for healthy
+}
+END
+  run -1 as_user DAMAGE="$CHECKOUT/tests/programs/servers/etcd_damage.py" FOUND="$PWD/found" RAFTCTL_TEST_TIMEOUT=60 \
+    "$BATS_ROOT/bin/bats" --tap skipped.bats
+  assert_equal "$(< found)" ''
+  assert_output --regexp 'UNSAFE: state_machine_safety: the data of n3 differs.*n3 has revision 2'
+}

@@ -1,0 +1,75 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# The recipe etcd-tls, and the fields before_start, login, client_env and refuse.
+# bats file_tags=programs,needs:etcd,needs:tls
+load ../cli.bash
+load ../helpers.bash
+
+as_root() (eval "$(raftctl port --env)" && etcdctl "$@")
+
+@test "etcd-tls admits only clients with a certificate and a user, and ignores the shell's variables" {
+  ETCDCTL_CACERT=/missing ETCDCTL_USER=other:secret ETCDCTL_DISCOVERY_SRV=invalid cluster_up 3 --like etcd-tls
+  raftctl wait healthy
+  must_put colour blue
+  assert_equal "$(as_root get colour --print-value-only)" blue
+
+  shared=$(raftctl port n1 --format '{shared_folder}')
+  for port in '{port}' '{port2}'; do
+    address=$(raftctl port n1 --format "{host}:$port")
+    ask() { curl -fs --http1.1 --noproxy '*' --cacert "$shared/ca.pem" "$@"; }
+    ask --cert "$shared/client.pem" --key "$shared/client-key.pem" "https://$address/version"
+    run ! ask "https://$address/version"
+    run ! ask "http://$address/version"
+  done
+
+  run ! etcdctl --endpoints "$(raftctl port n1)" --cacert "$shared/ca.pem" --cert "$shared/client.pem" \
+    --key "$shared/client-key.pem" get colour
+  assert_output --regexp 'permission denied|user name is empty'
+
+  # This revokes every token of root.
+  raftctl get colour --at n2
+  as_root user passwd root --interactive=false <<< raftctl
+  assert_equal "$(raftctl get colour --at n2)" blue
+
+  raftctl member add
+  raftctl backup saved
+  must_put colour red
+  raftctl restore saved --yes
+  assert_equal "$(raftctl get colour)" blue
+  raftctl wait healthy converged
+  run -0 raftctl check
+  assert_output --partial 'n1, n2, n3 and n4 have the same hash'
+}
+
+@test "the plain recipe refuses flags and variables for TLS" {
+  run -2 raftctl up 1 -d --like etcd -- --client-cert-auth
+  assert_output --partial etcd-tls
+  ETCD_PEER_AUTO_TLS=true run -2 raftctl up 1 -d --like etcd
+  assert_output --partial etcd-tls
+
+  cluster_up 1 --like etcd
+  run -2 raftctl restart n1 -- --cert-file=cert.pem
+  assert_output --partial etcd-tls
+  raftctl down
+  ETCD_CERT_FILE=cert.pem run -2 raftctl up -d
+  assert_output --partial ETCD_CERT_FILE
+  run -2 raftctl up -d --like etcd-tls
+  assert_output --partial 'without TLS'
+}
+
+@test "before_start runs for one node at a time, and its failure prevents the start" {
+  cat > recipe.yaml << 'END'
+run: sh -c 'case $0 in 1) echo is leader;; *) echo is follower;; esac; exec sleep 600' {id} {port}
+before_start: sh -c 'cd "$0" && mkdir busy && ! cat refusal && echo {id} >> started && sleep 0.1 && rmdir busy' {shared_folder}
+probe: {file: log, role: 'is (\w+)'}
+END
+  cluster_up 3 -f recipe.yaml
+  shared=$(raftctl port n1 --format '{shared_folder}')
+  assert_equal "$(sort "$shared/started" | paste -sd ' ')" '1 2 3'
+
+  echo 'not today' > "$shared/refusal"
+  raftctl kill n2
+  raftctl allow crash
+  run ! raftctl start n2
+  assert_output --partial 'before_start failed: not today'
+}
