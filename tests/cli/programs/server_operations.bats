@@ -15,3 +15,4 @@ drill() {
 @test "the drill of a lost disk passes" { drill disk; }
 @test "the drill of growing and shrinking passes" { drill grow; }
 @test "the drill of a restore passes" { drill restore; }
+@test "the drill of a lost majority passes" { drill majority; }
