@@ -86,6 +86,15 @@ static void report_missed(uint32_t kind, const char *text)
     adapter_tell(&adapter.common, 0, text);
 }
 
+/* The event of a later loss must not record a cut, and is written before that loss meets a stream.
+ * Without `udp`, only etcd accepts a loss, and its decoder reports when it cannot apply one. */
+static void note_stream(void)
+{
+    if (probes.recipe.has_udp) {
+        server_note_missed(RAFT_NOTE_USES_TCP, RAFT_NOTE_NOT_OF_RELAY, "it uses TCP beside UDP");
+    }
+}
+
 /* With SCHED_BATCH a message does not interrupt its sender. The relay then often finds several
  * messages in one wake-up. The program has started before, and keeps its own policy. */
 static void yield_to_programs(void)
@@ -107,6 +116,7 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                          .door = server.door,
                                          .report = report_missed,
                                          .unanswered = probes_note_unanswered,
+                                         .carries_stream = note_stream,
                                          .stepped = server_rest};
 
     if (raft_recipe_has_own_hosts(&parts->spec)) {

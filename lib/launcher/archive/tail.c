@@ -8,6 +8,7 @@
 
 #include "shm/event_text.h"
 #include "shm/history.h"
+#include "view/missed.h"
 
 #define COLUMN_NS (UINT64_C(1000000) * RAFT_SHM_HISTORY_MS)
 
@@ -136,8 +137,9 @@ void raft_archive_state_read(const struct raft_shm *shm, struct raft_archive_sta
     state->faults_count = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         if (faults->list[i].id != 0) {
-            state->faults[state->faults_count++] = raft_shm_event_of_fault(
-                faults, state->view.now, &faults->list[i], RAFT_SHM_CHANGE_MADE);
+            state->faults[state->faults_count++] =
+                raft_missed_event_of_fault(faults, state->view.missed_faults, state->view.now,
+                                           &faults->list[i], RAFT_SHM_CHANGE_MADE);
         }
     }
 }

@@ -9,11 +9,9 @@
 #include "base/text.h"
 #include "notes/note_keys.h"
 
-static const char *const words[] = {[RAFT_NOTE_OTHER] = "",
-                                    [RAFT_NOTE_NO_RELAY] = "off",
-                                    [RAFT_NOTE_BYPASS] = "bypass",
-                                    [RAFT_NOTE_STREAM] = "stream",
-                                    [RAFT_NOTE_NO_WIRE] = "wire"};
+static const char *const words[] = {[RAFT_NOTE_OTHER] = "",        [RAFT_NOTE_NO_RELAY] = "off",
+                                    [RAFT_NOTE_BYPASS] = "bypass", [RAFT_NOTE_STREAM] = "stream",
+                                    [RAFT_NOTE_NO_WIRE] = "wire",  [RAFT_NOTE_USES_TCP] = "tcp"};
 
 void raft_note_missed_add(struct raft_note_missed *note, enum raft_note_obstacle obstacle,
                           int relay_kind, const char *text)
@@ -68,7 +66,7 @@ void raft_note_missed_read(const struct raft_shm *shm, uint32_t slot, struct raf
 
     for (size_t i = 0; (key = raft_json_key(json, i)) != nullptr; i++) {
         /* The search ends at the latest with the empty word. */
-        enum raft_note_obstacle obstacle = RAFT_NOTE_NO_WIRE;
+        enum raft_note_obstacle obstacle = RAFT_NOTE_USES_TCP;
         while (!raft_text_starts_with(key, words[obstacle])) {
             obstacle--;
         }

@@ -13,7 +13,8 @@ enum raft_note_obstacle {
     RAFT_NOTE_NO_RELAY, /* the node runs without a relay */
     RAFT_NOTE_BYPASS,   /* some of its traffic does not pass the relay */
     RAFT_NOTE_STREAM,   /* a fault of single messages has met a TCP stream */
-    RAFT_NOTE_NO_WIRE   /* its traffic does not parse as etcd's messages */
+    RAFT_NOTE_NO_WIRE,  /* its traffic does not parse as etcd's messages */
+    RAFT_NOTE_USES_TCP  /* a fault of single messages would meet a TCP stream; it is no warning */
 };
 
 enum { RAFT_NOTE_REPORTS_MAX = 24, RAFT_NOTE_NOT_OF_RELAY = -1 };

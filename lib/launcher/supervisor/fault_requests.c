@@ -22,12 +22,20 @@
 #include "supervisor/missed_clients.h"
 #include "supervisor/requests.h"
 #include "view/idle_faults.h"
+#include "view/missed.h"
+
+static struct raft_shm_event make_event(const struct raft_supervisor *supervisor,
+                                        const struct raft_fault *fault, enum raft_shm_change change)
+{
+    const struct raft_faults *faults = &supervisor->faults;
+    return raft_missed_event_of_fault(faults, raft_missed_faults(supervisor->shm, faults),
+                                      raft_shm_now(supervisor->shm), fault, change);
+}
 
 static void report_fault(struct raft_supervisor *supervisor, const struct raft_fault *fault,
                          enum raft_shm_change change)
 {
-    const struct raft_shm_event event =
-        raft_shm_event_of_fault(&supervisor->faults, raft_shm_now(supervisor->shm), fault, change);
+    const struct raft_shm_event event = make_event(supervisor, fault, change);
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
 }
 
@@ -179,8 +187,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
     for (uint32_t i = 0; id != 0 && i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
         if (holds_for_node(faults, fault, slot)) {
-            struct raft_shm_event event = raft_shm_event_of_fault(
-                faults, raft_shm_now(supervisor->shm), fault, RAFT_SHM_CHANGE_EXTENDED);
+            struct raft_shm_event event = make_event(supervisor, fault, RAFT_SHM_CHANGE_EXTENDED);
             event.type = RAFT_SHM_EVENT_CLUSTER;
             event.node = id;
             raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);

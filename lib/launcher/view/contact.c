@@ -16,9 +16,6 @@
  */
 #include "view/contact.h"
 
-#include <stdlib.h>
-
-#include "base/assert.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,6 +25,7 @@
 #include "notes/probed.h"
 #include "raft/config.h"
 #include "view/members.h"
+#include "view/missed.h"
 #include "view/traffic.h"
 
 /* Is the term known, and not possibly older than the role? raft_view_knows() demands that both bits
@@ -102,16 +100,7 @@ void raft_view_judge_quorum(struct raft_view *view)
 
 void raft_view_cuts(const struct raft_view *view, raft_time now, struct raft_cuts *cuts)
 {
-    if (view->missed_faults == 0) {
-        raft_cuts_of_faults(&view->faults, now, cuts);
-        return;
-    }
-
-    struct raft_faults *effective = raft_malloc(sizeof *effective);
-    *effective = view->faults;
-    effective->used &= ~view->missed_faults;
-    raft_cuts_of_faults(effective, now, cuts);
-    free(effective);
+    raft_missed_cuts(&view->faults, view->missed_faults, now, cuts);
 }
 
 void raft_view_reach(const struct raft_view *view, struct raft_reach *reach)

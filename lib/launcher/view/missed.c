@@ -3,12 +3,17 @@
 #include "view/missed.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
+#include "base/assert.h"
 #include "base/text.h"
 #include "faults/clients.h"
 #include "faults/kinds.h"
 #include "notes/missed.h"
 #include "notes/program.h"
+#include "shm/cuts.h"
+#include "shm/event_text.h"
+#include "shm/node_kinds.h"
 
 static const char *find_obstacle(const struct raft_note_missed *note,
                                  const struct raft_fault *fault)
@@ -75,6 +80,72 @@ bool raft_missed_by_fault(const struct raft_shm *shm, const raft_id ids[RAFT_NOD
         }
     }
     return false;
+}
+
+static bool meets_tcp(const struct raft_shm *shm, const raft_id ids[RAFT_NODES_MAX],
+                      const struct raft_fault *fault)
+{
+    if (raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) == nullptr) {
+        return false;
+    }
+
+    uint64_t slots = raft_fault_slots(fault);
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (ids[slot] == 0 || (slots >> slot & 1) == 0) {
+            continue;
+        }
+
+        struct raft_note_missed note;
+        raft_note_missed_read(shm, slot, &note);
+        if (raft_note_missed_find(&note, RAFT_NOTE_USES_TCP) != nullptr) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t raft_missed_faults(const struct raft_shm *shm, const struct raft_faults *faults)
+{
+    uint64_t shaping = faults->used & faults->shaping;
+    if (shaping == 0 || !raft_kinds[raft_shm_kind(shm)].is_server) {
+        return 0;
+    }
+
+    uint64_t missed = 0;
+    for (uint64_t left = shaping; left != 0; left &= left - 1) {
+        int position = __builtin_ctzll(left);
+        const struct raft_fault *fault = &faults->list[position];
+        char unused[RAFT_SHM_DETAIL];
+        if (raft_missed_by_fault(shm, faults->ids, fault, unused) ||
+            meets_tcp(shm, faults->ids, fault)) {
+            missed |= UINT64_C(1) << position;
+        }
+    }
+    return missed;
+}
+
+struct raft_shm_event raft_missed_event_of_fault(const struct raft_faults *faults, uint64_t missed,
+                                                 raft_time now, const struct raft_fault *fault,
+                                                 enum raft_shm_change change)
+{
+    struct raft_shm_event event = raft_shm_event_of_fault(faults, now, fault, change);
+    raft_missed_cuts(faults, missed, now, &event.data.links);
+    return event;
+}
+
+void raft_missed_cuts(const struct raft_faults *faults, uint64_t missed, raft_time now,
+                      struct raft_cuts *cuts)
+{
+    if (missed == 0) {
+        raft_cuts_of_faults(faults, now, cuts);
+        return;
+    }
+
+    struct raft_faults *effective = raft_malloc(sizeof *effective);
+    *effective = *faults;
+    effective->used &= ~missed;
+    raft_cuts_of_faults(effective, now, cuts);
+    free(effective);
 }
 
 static bool needs_decoding(const struct raft_break *breakpoint)

@@ -16,6 +16,19 @@ bool raft_missed_by_fault(const struct raft_shm *shm, const raft_id ids[RAFT_NOD
 bool raft_missed_by_break(const struct raft_shm *shm, const raft_id ids[RAFT_NODES_MAX],
                           const struct raft_break *breakpoint, char text[RAFT_SHM_DETAIL]);
 
+/* Returns the bits of faults->shaping, such as a loss, that some traffic of servers escapes. They
+ * cut no link, because it is not known whether that traffic carries Raft. */
+uint64_t raft_missed_faults(const struct raft_shm *shm, const struct raft_faults *faults);
+
+/* As raft_shm_event_of_fault(), but the `missed` faults add no cuts to the event. */
+struct raft_shm_event raft_missed_event_of_fault(const struct raft_faults *faults, uint64_t missed,
+                                                 raft_time now, const struct raft_fault *fault,
+                                                 enum raft_shm_change change);
+
+/* As raft_cuts_of_faults(), without the `missed` faults. */
+void raft_missed_cuts(const struct raft_faults *faults, uint64_t missed, raft_time now,
+                      struct raft_cuts *cuts);
+
 /* Returns whether the node in this slot has turned out to be unable to decode its messages. */
 bool raft_missed_messages(const struct raft_shm *shm, uint32_t slot);
 

@@ -517,24 +517,6 @@ static void judge_nodes(struct raft_view *view)
     }
 }
 
-/* Servers may use both UDP and TCP, and it is not known which of them carries Raft. */
-static uint64_t find_missed_faults(const struct raft_shm *shm, const struct raft_view *view)
-{
-    if (!raft_view_has_servers(view)) {
-        return 0;
-    }
-
-    uint64_t missed = 0;
-    for (uint64_t left = view->faults.used & view->faults.shaping; left != 0; left &= left - 1) {
-        int position = __builtin_ctzll(left);
-        char unused[RAFT_SHM_DETAIL];
-        if (raft_missed_by_fault(shm, view->faults.ids, &view->faults.list[position], unused)) {
-            missed |= UINT64_C(1) << position;
-        }
-    }
-    return missed;
-}
-
 static void read_faults(const struct raft_shm *shm, struct raft_view *view)
 {
     uint64_t epoch = UINT64_MAX; /* no version is known, so it reads in any case */
@@ -547,7 +529,7 @@ static void read_faults(const struct raft_shm *shm, struct raft_view *view)
 
     raft_shm_clients_read(shm, &view->clients);
     (void)raft_faults_expire(&view->faults, view->now); /* the count is not needed */
-    view->missed_faults = find_missed_faults(shm, view);
+    view->missed_faults = raft_missed_faults(shm, &view->faults);
 
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];

@@ -126,13 +126,14 @@ struct raft_relay {
     uint64_t faults_epoch;
     struct raft_random random;
     raft_time now;
-    raft_time polled;  /* the time of the previous poll; 0 = there was none */
-    bool was_paused;   /* this process, since that poll */
-    uint64_t wake_ns;  /* real time from this poll to the next one */
-    uint64_t timer_at; /* raft_clock_ns() */
-    uint64_t checked;  /* raft_clock_ms() when the ports were last checked */
-    uint64_t id;       /* of the newest connection or datagram */
-    uint32_t reported; /* a bit for each enum raft_relay_report */
+    raft_time polled;        /* the time of the previous poll; 0 = there was none */
+    bool was_paused;         /* this process, since that poll */
+    uint64_t wake_ns;        /* real time from this poll to the next one */
+    uint64_t timer_at;       /* raft_clock_ns() */
+    uint64_t checked;        /* raft_clock_ms() when the ports were last checked */
+    uint64_t id;             /* of the newest connection or datagram */
+    uint32_t reported;       /* a bit for each enum raft_relay_report */
+    bool has_carried_stream; /* options.carries_stream has been called */
     uint32_t ports_count;
     bool is_polling;
     uint32_t found; /* the result of this poll */

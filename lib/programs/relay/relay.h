@@ -92,6 +92,9 @@ struct raft_relay_options {
     void (*report)(uint32_t kind, const char *text);
     /* Gets a local port that the program dials while no node has it. May be nullptr. */
     void (*unanswered)(uint16_t port);
+    /* Is called once, when the first TCP bytes pass on which a loss would have no effect. May be
+     * nullptr. */
+    void (*carries_stream)(void);
     /* The program has got an input through the closed gate. It may call raft_relay_poll(). */
     void (*stepped)(void);
 };

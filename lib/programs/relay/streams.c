@@ -315,6 +315,22 @@ static void read_pieces(struct raft_relay *relay, struct raft_relay_connection *
     }
 }
 
+static void note_reliable(struct raft_relay *relay, const struct raft_link *link, raft_id peer)
+{
+    if (!relay->has_carried_stream && relay->options.carries_stream != nullptr) {
+        relay->has_carried_stream = true;
+        relay->options.carries_stream();
+    }
+
+    if ((link->quality[RAFT_LINK_LOSS] | link->quality[RAFT_LINK_DUP] |
+         link->quality[RAFT_LINK_REORDER] | link->quality[RAFT_LINK_CORRUPT]) != 0) {
+        raft_relay_report(relay, RAFT_RELAY_RELIABLE,
+                          "loss, dup, reorder and corrupt have no effect on the TCP "
+                          "connections from n%u; delays and cuts have",
+                          peer);
+    }
+}
+
 /* Gives the gate the pieces that no cut or delay holds back. */
 static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *connection)
 {
@@ -340,15 +356,9 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
             piece->sent = MIN(piece->sent, relay->now); /* The thin link was healed. */
         }
 
-        /* These faults apply to whole messages. So they need a decoder that forwards the messages
-         * itself. */
-        if ((link.quality[RAFT_LINK_LOSS] | link.quality[RAFT_LINK_DUP] |
-             link.quality[RAFT_LINK_REORDER] | link.quality[RAFT_LINK_CORRUPT]) != 0 &&
-            (connection->decoding == nullptr || raft_relay_only_reads(relay))) {
-            raft_relay_report(relay, RAFT_RELAY_RELIABLE,
-                              "loss, dup, reorder and corrupt have no effect on the TCP "
-                              "connections from n%u; delays and cuts have",
-                              peer);
+        /* A loss applies to whole messages, so it needs a decoder that forwards them itself. */
+        if (connection->decoding == nullptr || raft_relay_only_reads(relay)) {
+            note_reliable(relay, &link, peer);
         }
 
         if (!raft_relay_is_due(relay, &link, find_departure(connection, piece->sent),

@@ -101,6 +101,7 @@ listener = socket.create_server(("127.0.0.1", int(sys.argv[2])))
 print("is leader" if sys.argv[1] == "1" else "is follower", flush=True)
 while sys.argv[1] != "1":
     listener.accept()[0].recv(1)
+    print("heard", flush=True)
 while True:
     for port in sys.argv[3].split(","):
         with socket.socket() as peer:
@@ -111,13 +112,18 @@ END
   printf '%s\n' "run: python3 -S '$PWD/beat.py' {id} {port} {peers}" "each: '{port}'" 'udp: true' \
     "probe: {file: log, role: 'is (leader|follower)'}" > beat.yaml
   raftctl up 3 -d -f beat.yaml
+  until [[ $(raftctl logs n2) == *heard* ]]; do poll_pause; done
   raftctl allow warning # The loss does not fully apply.
   raftctl link n1 loss=100%
   raftctl wait event 'no effect on the TCP' --after 0 -t 60
   run raftctl status
   assert_output --partial 'leader n1'
+  run -0 raftctl timeline
+  refute_output --partial 'cut off'
 
   raftctl partition isolate n1
+  run -0 raftctl timeline
+  assert_output --partial 'n1 was cut off'
   run raftctl status
   assert_output --partial 'stale leader'
 }

@@ -219,6 +219,10 @@ void fault_find_missed(const struct call *call, struct raft_note_missed *all)
         raft_note_missed_read(call->shm, node->slot, &note);
         for (uint32_t k = 0; k < note.count; k++) {
             const struct raft_note_report *report = &note.reports[k];
+            if (report->obstacle == RAFT_NOTE_USES_TCP) {
+                continue;
+            }
+
             char text[sizeof report->text] = "";
             append(text, sizeof text, "n%u: %s", node->id, report->text);
             raft_note_missed_add(all, report->obstacle, report->relay_kind, text);
