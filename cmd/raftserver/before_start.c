@@ -13,14 +13,14 @@
 #include "base/text.h"
 #include "probes.h"
 
-struct outcome {
+struct start_outcome {
     bool has_ended;
     char failure[RAFT_PROBE_TEXT_BYTES]; /* "" = it has succeeded */
 };
 
 static void take_answer(void *context, struct raft_probe_answer *answer)
 {
-    struct outcome *outcome = context;
+    struct start_outcome *outcome = context;
     outcome->has_ended = true;
     if (answer->is_success) {
         return;
@@ -63,7 +63,7 @@ enum raft_error before_start_run(char *message, size_t message_bytes)
                               strerror(errno));
     }
 
-    struct outcome outcome = {};
+    struct start_outcome outcome = {};
     const struct raft_probe_request request = {
         .is_write = true, .done = take_answer, .context = &outcome};
     char why[RAFT_PROBE_TEXT_BYTES];

@@ -11,13 +11,13 @@
 #include "probe/caller.h"
 
 /* A request that may have to be repeated. It owns the texts that `request` points to. */
-struct attempt {
+struct login_attempt {
     struct raft_probe_caller *caller;
     const struct raft_recipe_step *step;
     struct raft_probe_request request;
 };
 
-static void free_attempt(struct attempt *attempt)
+static void free_attempt(struct login_attempt *attempt)
 {
     free((void *)attempt->request.method);
     free((void *)attempt->request.url);
@@ -26,7 +26,7 @@ static void free_attempt(struct attempt *attempt)
 }
 
 /* The server has turned the request away, so it has had no effect. */
-static void fail(struct attempt *attempt, const char *why)
+static void fail(struct login_attempt *attempt, const char *why)
 {
     struct raft_probe_answer answer = {.failure = why, .text.bytes = {"", 0}};
     attempt->request.done(attempt->request.context, &answer);
@@ -52,7 +52,7 @@ static char *read_token(const struct raft_probe_caller *caller, struct raft_prob
 
 static void take_login(void *context, struct raft_probe_answer *answer)
 {
-    struct attempt *attempt = context;
+    struct login_attempt *attempt = context;
     struct raft_probe_caller *caller = attempt->caller;
 
     /* The old token is dropped in any case, because the server may no longer want one. */
@@ -82,7 +82,7 @@ static bool asks_for_login(const struct raft_probe_caller *caller, struct raft_p
 
 static void take_first_answer(void *context, struct raft_probe_answer *answer)
 {
-    struct attempt *attempt = context;
+    struct login_attempt *attempt = context;
     struct raft_probe_caller *caller = attempt->caller;
     if (!asks_for_login(caller, answer)) {
         attempt->request.done(attempt->request.context, answer);
@@ -108,8 +108,8 @@ bool raft_probe_send_with_login(struct raft_probe_caller *caller,
     char *body = raft_malloc(request.body.bytes + 1);
     memcpy(body, request.body.bytes > 0 ? request.body.data : "", request.body.bytes);
 
-    struct attempt *attempt = raft_malloc(sizeof *attempt);
-    *attempt = (struct attempt){caller, step, request};
+    struct login_attempt *attempt = raft_malloc(sizeof *attempt);
+    *attempt = (struct login_attempt){caller, step, request};
     attempt->request.method = raft_strdup(request.method);
     attempt->request.url = raft_strdup(request.url);
     attempt->request.body.data = body;

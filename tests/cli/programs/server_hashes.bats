@@ -9,17 +9,17 @@ damage() { "$CHECKOUT/tests/programs/servers/etcd_damage.py" "$(raftctl port "$1
 
 # Each node prints its file hash.ID. A request for an earlier revision reads hash.ID.REVISION.
 up_stand_in() {
-  cat > hash << 'END'
+  cat > reply << 'END'
 #!/bin/sh
 file=$(dirname "$0")/hash.$1
 [ "$2" = 0 ] || [ ! -e "$file.$2" ] || file=$file.$2
 sed "s/FLEETING/$$/" "$file"
 END
-  chmod +x hash
+  chmod +x reply
   cat > recipe.yaml << END
 run: sh -c 'case \$0 in 1) echo is leader;; *) echo is follower;; esac; exec sleep 600' {id} {port}
 probe: {file: log, role: 'is (\w+)'}
-hash: {command: '$PWD/hash {id} {revision}', revision: '^(\d+)', basis: 'on (\w+)', value: 'is (\w+)'}
+hash: {command: '$PWD/reply {id} {revision}', revision: '^(\d+)', basis: 'on (\w+)', value: 'is (\w+)'}
 END
   cluster_up 3 -f recipe.yaml
   echo '7 on 1 is a' | tee hash.1 hash.2 > hash.3
@@ -89,7 +89,7 @@ ATtest "skips a write" {
   "$DAMAGE" "$(raftctl port n3 --format '{folder}')/n3.etcd/member/snap/db" skip $commit
   raftctl start n3
   etcdctl --endpoints "$(raftctl port n3)" --command-timeout 60s --dial-timeout 60s get b > "$FOUND"
-  until [[ $(etcdctl --endpoints "$(raftctl port)" endpoint status | cut -d , -f 8,9 | sort -u | wc -l) == 1 ]]; do sleep 0.05; done
+  until [[ $(etcdctl --endpoints "$(raftctl port)" endpoint status | cut -d , -f 8,9 | sort -u | wc -l) == 1 ]]; do :; done
   wait_for healthy
 }
 END

@@ -60,7 +60,7 @@ as_root() (eval "$(raftctl port --env)" && etcdctl "$@")
 @test "before_start runs for one node at a time, and its failure prevents the start" {
   cat > recipe.yaml << 'END'
 run: sh -c 'case $0 in 1) echo is leader;; *) echo is follower;; esac; exec sleep 600' {id} {port}
-before_start: sh -c 'cd "$0" && mkdir busy && ! cat refusal && echo {id} >> started && sleep 0.1 && rmdir busy' {shared_folder}
+before_start: sh -c 'cd "$0" && mkdir busy && ! cat refusal && echo {id} >> started && sync started && rmdir busy' {shared_folder}
 probe: {file: log, role: 'is (\w+)'}
 END
   cluster_up 3 -f recipe.yaml

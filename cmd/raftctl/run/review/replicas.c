@@ -33,7 +33,7 @@ struct replica {
     char why[WHY_BYTES];                 /* for its standing, unless that is SAME */
 };
 
-struct comparison {
+struct replica_set {
     uint32_t count;
     struct replica list[RAFT_NODES_MAX];
 };
@@ -109,7 +109,7 @@ static void *read_node(void *context)
     return nullptr;
 }
 
-static void read_nodes(struct comparison *all)
+static void read_nodes(struct replica_set *all)
 {
     pthread_t threads[RAFT_NODES_MAX];
     bool has_thread[RAFT_NODES_MAX] = {};
@@ -152,13 +152,13 @@ static bool repeats_hash(struct replica *node, const struct raft_recipe_replica 
     return read_hash(node, hash->revision, &again) && is_same(&again, hash);
 }
 
-struct shown {
+struct escaped_value {
     char text[72];
 };
 
-static struct shown show(const char *value)
+static struct escaped_value show(const char *value)
 {
-    struct shown shown;
+    struct escaped_value shown;
     raft_text_escape(ask_span(value), shown.text, sizeof shown.text);
     return shown;
 }
@@ -213,7 +213,7 @@ static enum standing compare_pair(struct replica *node, struct replica *referenc
 
 /* -- all nodes --------------------------------------------------------------------------------- */
 
-static uint32_t count_nodes(const struct comparison *all, enum standing standing)
+static uint32_t count_nodes(const struct replica_set *all, enum standing standing)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < all->count; i++) {
@@ -224,7 +224,7 @@ static uint32_t count_nodes(const struct comparison *all, enum standing standing
     return count;
 }
 
-static void run_round(struct comparison *all)
+static void run_round(struct replica_set *all)
 {
     read_nodes(all);
 
@@ -243,7 +243,7 @@ static void run_round(struct comparison *all)
     }
 }
 
-static struct raft_nodes_text name_nodes(const struct comparison *all, enum standing standing)
+static struct raft_nodes_text name_nodes(const struct replica_set *all, enum standing standing)
 {
     raft_id ids[RAFT_NODES_MAX];
     uint32_t count = 0;
@@ -256,7 +256,7 @@ static struct raft_nodes_text name_nodes(const struct comparison *all, enum stan
 }
 
 /* The smaller group comes first, because it is the one to suspect. */
-static void describe_difference(const struct comparison *all, char *text, size_t bytes)
+static void describe_difference(const struct replica_set *all, char *text, size_t bytes)
 {
     bool is_minority = count_nodes(all, OTHER) <= count_nodes(all, SAME);
     raft_text_format(text, bytes, "the data of %s differs from that of %s",
@@ -272,7 +272,7 @@ static void describe_difference(const struct comparison *all, char *text, size_t
     }
 }
 
-static struct replicas conclude(const struct comparison *all)
+static struct replicas conclude(const struct replica_set *all)
 {
     struct replicas found = {.result = REPLICAS_UNKNOWN};
     if (count_nodes(all, OTHER) > 0) {
@@ -311,7 +311,7 @@ static bool should_ask(const struct raft_view_node *node, enum replicas_pace pac
 }
 
 static void open_nodes(struct call *call, const struct raft_recipe *recipe, enum replicas_pace pace,
-                       struct comparison *all)
+                       struct replica_set *all)
 {
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
@@ -327,7 +327,7 @@ static void open_nodes(struct call *call, const struct raft_recipe *recipe, enum
 }
 
 /* Another command may have restored the cluster, or split it, between the readings. */
-static bool has_one_history(const struct call *call, const struct comparison *all)
+static bool has_one_history(const struct call *call, const struct replica_set *all)
 {
     static struct raft_view view; /* static because it is large */
     raft_view_read(call->shm, &view);
@@ -348,7 +348,7 @@ static struct replicas give_up(const char *why)
     return found;
 }
 
-static struct replicas compare_nodes(const struct call *call, struct comparison *all)
+static struct replicas compare_nodes(const struct call *call, struct replica_set *all)
 {
     if (call->view->health == RAFT_HEALTH_SPLIT) {
         return give_up("the nodes belong to different clusters");
@@ -408,7 +408,7 @@ struct replicas replicas_compare(struct call *call, enum replicas_pace pace)
         return (struct replicas){.result = REPLICAS_UNSUPPORTED};
     }
 
-    struct comparison *all = raft_calloc(1, sizeof *all);
+    struct replica_set *all = raft_calloc(1, sizeof *all);
     open_nodes(call, recipe, pace, all);
     const struct replicas found = compare_nodes(call, all);
     for (uint32_t i = 0; i < all->count; i++) {
