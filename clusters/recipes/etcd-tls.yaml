@@ -1,8 +1,6 @@
 # etcd 3.4 or later, with TLS and authentication: raftctl up 3 --like etcd-tls; eval "$(raftctl port --env)"; etcdctl endpoint status
 # Its steps are those of etcd.yaml, over HTTPS.
-run: etcd --name n{id} --initial-cluster {all} --initial-advertise-peer-urls https://{host}:{port} --listen-peer-urls https://{host}:{port} --advertise-client-urls https://{host}:{port2} --listen-client-urls https://{host}:{port2}
-  --client-cert-auth --trusted-ca-file {shared_folder}/ca.pem --cert-file {shared_folder}/n{id}.pem --key-file {shared_folder}/n{id}-key.pem
-  --peer-client-cert-auth --peer-trusted-ca-file {shared_folder}/ca.pem --peer-cert-file {shared_folder}/n{id}.pem --peer-key-file {shared_folder}/n{id}-key.pem
+run: etcd --name n{id} --initial-cluster {all} --initial-advertise-peer-urls https://{host}:{port} --listen-peer-urls https://{host}:{port} --advertise-client-urls https://{host}:{port2} --listen-client-urls https://{host}:{port2} --client-cert-auth --trusted-ca-file {shared_folder}/ca.pem --cert-file {shared_folder}/n{id}.pem --key-file {shared_folder}/n{id}-key.pem --peer-client-cert-auth --peer-trusted-ca-file {shared_folder}/ca.pem --peer-cert-file {shared_folder}/n{id}.pem --peer-key-file {shared_folder}/n{id}-key.pem
 package: apt-get install etcd-server etcd-client openssl
 each: n{id}=https://{host}:{port}
 client: https://{host}:{port2}
@@ -19,12 +17,12 @@ fixed: --name --data-dir --wal-dir --config-file --initial-cluster --initial-clu
   --listen-peer-urls --advertise-client-urls --listen-client-urls
 once: --force-new-cluster
 step_env: ETCD_DATA_DIR ETCD_WAL_DIR
-backup: {command: 'etcdctl snapshot save {file}'}
+backup: {command: 'env ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://{host}:{port2} etcdctl snapshot save {file}'}
 # etcdutl exists since 3.5, and etcdctl has lost its restore in 3.6.
 restore:
   offline: true
   command: >-
-    sh -c 'tool=etcdctl;
+    sh -c 'export ETCDCTL_API=3; tool=etcdctl;
     etcdctl version | grep -q "version: 3\.4\." || ! command -v etcdutl > /dev/null || tool=etcdutl;
     $tool snapshot restore "$@" ${ETCD_DATA_DIR:+--data-dir "$ETCD_DATA_DIR"} ${ETCD_WAL_DIR:+--wal-dir "$ETCD_WAL_DIR"}'
     sh {file} --name n{id} --data-dir n{id}.etcd --wal-dir= --initial-cluster {all}
@@ -42,7 +40,8 @@ transfer: {http: 'POST https://{host}:{port2}/v3/maintenance/transfer-leadership
 # If no key is left, etcd also hashes what a compaction has not deleted yet, or has kept in another version.
 hash:
   command: >-
-    sh -c 'hash=$(etcdctl endpoint hashkv --rev {revision} --command-timeout 25s -w json) || exit;
+    sh -c 'export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=https://{host}:{port2};
+    hash=$(etcdctl endpoint hashkv --rev {revision} --command-timeout 25s -w json) || exit;
     case $hash in *\"compact_revision\":-1*) ;;
     *) etcdctl get "" --prefix --keys-only --limit 1 --consistency s --rev {revision} | grep -qa . ||
     { printf "a compacted store without keys has no hash that all versions agree on"; exit 1; };; esac; echo "$hash"'

@@ -16,7 +16,6 @@ fixed: --name --data-dir --wal-dir --config-file --initial-cluster --initial-clu
   --listen-peer-urls --advertise-client-urls --listen-client-urls
 once: --force-new-cluster
 step_env: ETCDCTL_USER ETCDCTL_PASSWORD ETCD_DATA_DIR ETCD_WAL_DIR
-client_env: {ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: 'http://{host}:{port2}'}
 refuse:
   names: --cert-file --key-file --trusted-ca-file --client-cert-auth --auto-tls --client-cert-file --client-key-file
     --client-crl-file --peer-cert-file --peer-key-file --peer-trusted-ca-file --peer-client-cert-auth --peer-auto-tls
@@ -25,12 +24,12 @@ refuse:
     ETCD_*CERT_FILE ETCD_*KEY_FILE ETCD_*TRUSTED_CA_FILE ETCD_*CRL_FILE ETCD_*CLIENT_CERT_AUTH ETCD_*AUTO_TLS
     ETCD_*CERT_ALLOWED_* ETCD_CIPHER_SUITES ETCD_TLS_M??_VERSION
   reason: its addresses are plain HTTP, so etcd would run without TLS; use --like etcd-tls, which creates its own certificates
-backup: {command: 'etcdctl snapshot save {file}'}
+backup: {command: 'env ETCDCTL_API=3 ETCDCTL_ENDPOINTS=http://{host}:{port2} etcdctl snapshot save {file}'}
 # etcdutl exists since 3.5, and etcdctl has lost its restore in 3.6.
 restore:
   offline: true
   command: >-
-    sh -c 'tool=etcdctl;
+    sh -c 'export ETCDCTL_API=3; tool=etcdctl;
     etcdctl version | grep -q "version: 3\.4\." || ! command -v etcdutl > /dev/null || tool=etcdutl;
     $tool snapshot restore "$@" ${ETCD_DATA_DIR:+--data-dir "$ETCD_DATA_DIR"} ${ETCD_WAL_DIR:+--wal-dir "$ETCD_WAL_DIR"}'
     sh {file} --name n{id} --data-dir n{id}.etcd --wal-dir= --initial-cluster {all}
@@ -48,7 +47,8 @@ transfer: {http: 'POST {port2}/v3/maintenance/transfer-leadership', body: '{"tar
 # If no key is left, etcd also hashes what a compaction has not deleted yet, or has kept in another version.
 hash:
   command: >-
-    sh -c 'hash=$(etcdctl endpoint hashkv --rev {revision} --command-timeout 25s -w json) || exit;
+    sh -c 'export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=http://{host}:{port2};
+    hash=$(etcdctl endpoint hashkv --rev {revision} --command-timeout 25s -w json) || exit;
     case $hash in *\"compact_revision\":-1*) ;;
     *) etcdctl get "" --prefix --keys-only --limit 1 --consistency s --rev {revision} | grep -qa . ||
     { printf "a compacted store without keys has no hash that all versions agree on"; exit 1; };; esac; echo "$hash"'

@@ -87,7 +87,7 @@ static void print_variables(const struct call *call, const struct addresses *add
     const struct raft_recipe_pairs *env = &addresses->recipe.client_env;
     if (env->count == 0) {
         fatal(call, EXIT_USAGE,
-              "--env requires a recipe with the field client_env, such as etcd or etcd-tls");
+              "--env requires a recipe with the field client_env, such as etcd-tls");
     }
 
     for (uint32_t i = 0; i < env->count && addresses->nodes.count > 0; i++) {
