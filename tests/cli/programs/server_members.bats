@@ -145,9 +145,9 @@ await_change() {
   cluster_up 3 --like etcd
   must_put colour blue
   raftctl wait converged
+  raftctl stop n1 # After a kill, etcd may discard an entry that it has applied, and n4 would then lack it.
   raftctl kill n3
   raftctl pause n2
-  raftctl kill n1
   raftctl start n1 -- --force-new-cluster
   until [[ $(raftctl status 2>&1) == *split*'n1: it leads a cluster of its own'* ]]; do poll_pause; done
   assert_equal "$(own_members)" 'n1=voter n2=voter n3=voter'
