@@ -70,7 +70,9 @@ teardown() { cluster_down; }
   cd "$RAFTCTL_HOME"
   cp "$(raftctl path)/cluster.json" .
   echo precious > notes
-  for file in cluster.json notes; do
+  echo '{"name":"mine"}' > package.json
+  printf '\n{"call":"home"}\n' > tasks.jsonl
+  for file in cluster.json notes package.json tasks.jsonl; do
     cp $file expected
     RAFTCTL_HISTORY=$file run -5 raftctl put history 1
     cmp expected $file
@@ -80,6 +82,9 @@ teardown() { cluster_down; }
   echo > history
   for value in 1 2; do RAFTCTL_HISTORY=history raftctl put history $value; done
   run -0 raftctl check --history history
+
+  printf '{ "value": "%05000d", "key": "b", "verb": "put", "call": "mine" }\n' 1 > shared
+  RAFTCTL_HISTORY=shared raftctl put history 3
 }
 
 @test "check --history judges values with a NUL byte" {

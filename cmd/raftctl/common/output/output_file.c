@@ -3,6 +3,8 @@
 
 #include <fnmatch.h>
 #include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
@@ -34,14 +36,56 @@ static const struct {
     [OUTPUT_EVIDENCE] = {"the evidence of a check", {"{\"schema\":\"raftctl.evidence/*"}},
     [OUTPUT_CHOICES] = {"a choice log", {"raft-choices *"}},
     [OUTPUT_TRACE] = {"the trace of a run", {"\\[    0.000] *"}},
-    /* Other clients write lines too, in any order of the fields. `echo > FILE` empties a file. */
-    [OUTPUT_HISTORY] = {"a history", {"{[!\n]*", "\n", "\n{*"}},
+    /* A client may be in the middle of writing this line. See also begins_as_history(). */
+    [OUTPUT_HISTORY] = {"a history", {"{\"call\":\"[0-9]*.[0-9]*\",\"cluster\":\"*"}},
 };
 
 static bool has_extension(const char *path, const char *extension)
 {
     const char *dot = strrchr(path, '.');
     return dot != nullptr && strcasecmp(dot, extension) == 0;
+}
+
+static bool has_text(const struct raft_json *json, const char *key)
+{
+    return raft_json_string(json, key, nullptr) != nullptr;
+}
+
+static bool is_history_line(const char *line)
+{
+    struct raft_json *json = nullptr;
+    struct raft_json_mistake mistake;
+    const struct raft_span text = {line, strcspn(line, "\r\n")};
+    if (raft_json_read(text, true, &json, &mistake) != RAFT_OK) {
+        return false;
+    }
+
+    bool is_call = has_text(json, "call") && has_text(json, "verb");
+    bool is_answer = has_text(json, "answer") && has_text(json, "status");
+    bool is_restore = has_text(json, "restored");
+    raft_json_free(&json);
+    return is_call || is_answer || is_restore;
+}
+
+/* Other clients write lines too, in any order of the fields. `echo > FILE` leaves a blank line. */
+static bool begins_as_history(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    if (file == nullptr) {
+        return false;
+    }
+
+    char *line = nullptr;
+    size_t room = 0;
+    bool is_blank = true;
+    for (ssize_t bytes; is_blank && (bytes = getline(&line, &room, file)) > 0;) {
+        is_blank = strspn(line, " \t\r\n") == (size_t)bytes;
+    }
+
+    bool is_history = is_blank ? feof(file) != 0 : is_history_line(line);
+    free(line);
+    (void)fclose(file); /* It was only read. */
+    return is_history;
 }
 
 static bool is_of_kind(const char *path, enum output_kind kind)
@@ -53,7 +97,7 @@ static bool is_of_kind(const char *path, enum output_kind kind)
             return true;
         }
     }
-    return false;
+    return kind == OUTPUT_HISTORY && begins_as_history(path);
 }
 
 /* Does a word name this file? "-" is the standard input. */
