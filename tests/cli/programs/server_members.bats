@@ -116,6 +116,21 @@ await_change() {
   slay "$load" "$chaos"
 }
 
+@test "etcd: a leader that is removed hands over to a node whose name is read late" {
+  cat > name << END
+[ "\$1" = 1 ] || [ -e $PWD/named ] || exit
+ETCDCTL_API=3 etcdctl --endpoints "\$2" endpoint status -w json
+END
+  sed "s/ self: .header.member_id,//; s|^probe: \[|&{command: 'sh $PWD/name {id} {host}:{port2}', self: '\"member_id\":(\\\\d+)'}, |" \
+    "$CHECKOUT/clusters/recipes/etcd.yaml" > late.yaml
+  cluster_up 1 -f late.yaml
+  raftctl member add
+
+  touch named
+  raftctl member remove n1 --yes
+  raftctl logs n2 | grep MsgTimeoutNow
+}
+
 @test "etcd: a node that is restored alone is split off, and evicts nobody" {
   cluster_up 3 --like etcd
   must_put colour blue

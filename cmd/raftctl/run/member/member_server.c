@@ -131,7 +131,10 @@ static enum outcome send_order(struct member_attempt *attempt, raft_id to,
     uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
 
     must(ask_open_client(attempt->change->call, nullptr, &client));
-    ask_send(client, raft_recipe_order_encode(order, bytes), RAFT_READ_NOT, &target, &answer);
+
+    /* A successor may be too new to have told its name. The removal keeps half of the time. */
+    server_steps_send(client, raft_recipe_order_encode(order, bytes), &target, left_ms / 2,
+                      &answer);
     enum outcome outcome = read_outcome(&answer, attempt);
     raft_client_close(&client);
 

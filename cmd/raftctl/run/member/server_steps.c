@@ -32,6 +32,18 @@ static bool lacks_self(const struct raft_client_answer *answer)
            memcmp(result + 1, SELF_PLACEHOLDER, strlen(SELF_PLACEHOLDER)) == 0;
 }
 
+void server_steps_send(struct raft_client *client, struct raft_span order,
+                       const struct raft_client_target *target, uint32_t patience_ms,
+                       struct raft_client_answer *answer)
+{
+    uint64_t end_ms = raft_clock_ms() + patience_ms;
+    ask_send(client, order, RAFT_READ_NOT, target, answer);
+    while (lacks_self(answer) && raft_clock_ms() < end_ms) {
+        poll(nullptr, 0, PROBE_WAIT_MS);
+        ask_send(client, order, RAFT_READ_NOT, target, answer);
+    }
+}
+
 /* Sends the step at most once. Sets call->answer, whose seq is that from before the request. */
 static void run_step(struct call *call, raft_id id, struct raft_span command, uint32_t timeout_ms)
 {
@@ -44,13 +56,7 @@ static void run_step(struct call *call, raft_id id, struct raft_span command, ui
     }
 
     must(ask_open_client(call, nullptr, &client));
-    uint64_t end_ms = raft_clock_ms() + timeout_ms;
-    ask_send(client, command, RAFT_READ_NOT, &target, &answer);
-    while (lacks_self(&answer) && raft_clock_ms() < end_ms) {
-        poll(nullptr, 0, PROBE_WAIT_MS);
-        ask_send(client, command, RAFT_READ_NOT, &target, &answer);
-    }
-
+    server_steps_send(client, command, &target, timeout_ms, &answer);
     if (answer.outcome != RAFT_CLIENT_OK) {
         end_program(ask_explain(call, id, &answer));
     }
