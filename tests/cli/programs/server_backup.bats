@@ -145,11 +145,65 @@ max_txn_ops() {
 
   # A stopped cluster starts with the variables of the shell.
   raftctl down
-  previous=$(raftctl restore saved.db --yes -q)
+  run -5 raftctl restore saved.db --yes
+  assert_output --partial mine
+  previous=$(ETCD_DATA_DIR=mine raftctl restore saved.db --yes -q)
+  assert_equal "$(read_colour n1)" blue
+
+  # A wiped node does not show where its data was.
+  raftctl down
+  rm -r "$(raftctl path)"/n1/mine/*
+  raftctl restore saved.db --yes
   pid=$(node_pid n1)
   run -5 raftctl restore "$previous" --yes
   assert_output --partial mine
   assert_equal "$(node_pid n1)" "$pid"
+}
+
+@test "the restore of a stopped etcd needs the variable of its WAL, but not its intact directories" {
+  ETCD_WAL_DIR=wal cluster_up 2 --like etcd
+  raftctl put colour blue
+  raftctl backup saved.db
+  raftctl put colour red
+  raftctl down
+  run -5 raftctl restore saved.db --yes
+  ETCD_WAL_DIR=wal ETCD_DATA_DIR=other run -5 raftctl restore saved.db --yes
+
+  previous=$(ETCD_WAL_DIR=wal raftctl restore saved.db --yes -q)
+  raftctl restore "$previous" --yes
+  assert_equal "$(read_colour n1)" red
+
+  raftctl down
+  mv "$(raftctl path)"/n1/n1.etcd{,.broken}
+  ETCD_WAL_DIR=wal raftctl restore saved.db --yes
+  assert_equal "$(read_colour n1)" blue
+}
+
+@test "the steps of a recipe from before step_env are confined too" {
+  grep -v ^step_env "$recipe" > former.yaml
+  cluster_up 1 -f former.yaml
+  ETCDCTL_CACERT=missing raftctl backup saved.db
+}
+
+@test "after a restore that was killed in its step, up tells how to take the backup's values" {
+  with_steps "setup: {command: 'mktemp -u secretXXXXXXXX', ok: secret, keep: {key: '(secret\w+)'}}" \
+    "backup: {command: 'cp /proc/version {file}'}" "restore: {command: 'sh $PWD/step'}" > server.yaml
+  echo "touch $PWD/began; exec tail -f /dev/null" > step
+  cluster_up 1 -f server.yaml
+  key=$(raftctl port n1 --format '{setup.key}')
+  raftctl backup saved
+  raftctl down --wipe --yes
+  raftctl up 1 -d -f server.yaml
+
+  "$RAFTCTL_BIN" restore saved --yes 3>&- &
+  until [[ -e began ]]; do poll_pause; done
+  slay $!
+
+  run -0 raftctl up -d
+  eval "$(sed -n 's/.*complete the restore with: //p' <<< "$output")"
+  assert_equal "$(raftctl port n1 --format '{setup.key}')" "$key"
+  run -0 raftctl up -d
+  refute_output --partial 'complete the restore'
 }
 
 @test "a learner of etcd is a learner after a restore" {

@@ -120,6 +120,7 @@ static void adopt_values(const struct call *call, const struct staged_backup *ba
 
 static void restore_online(struct call *call, const struct raft_spec *spec, struct swap *swap)
 {
+    swap_warn_of_pending_values(call);
     await_leader(call);
     swap_prepare(call, 0, swap);
     if (mkdir(swap->kept, 0700) != 0) {
@@ -151,12 +152,18 @@ static void restore_online(struct call *call, const struct raft_spec *spec, stru
         staging_give_up(call, complain(call, EXIT_FALSE, "the members have changed"));
     }
 
+    const struct backup_path pending = swap_find_pending_values(call);
+    if (backup.values != nullptr && !setup_values_write(backup.values, pending.text)) {
+        staging_fail_at(call, "write in", pending.text);
+    }
+
     swap_hold(call, swap);
     int code = server_run_step(call, &words, &recipe->restore, environ);
 
     /* A tool also fails if it loses its connection after the server has accepted the file. */
     if (code != EXIT_DONE) {
         swap_abandon(call);
+        swap_warn_of_pending_values(call);
         fatal(call, code == EXIT_FALSE ? EXIT_REFUSED : EXIT_UNKNOWN,
               "the restore of %s was not confirmed; if the server has accepted the file anyway, "
               "you can go back with: raftctl -c %s restore %s",

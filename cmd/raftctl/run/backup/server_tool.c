@@ -18,9 +18,39 @@
 #include "member/server_steps.h"
 #include "notes/program.h"
 #include "process/process.h"
+#include "project/recipes.h"
 #include "spec/command.h"
+#include "spec/spec_file.h"
 
 enum { STEP_MS = 300000, CHUNK_BYTES = 64 * 1024, QUOTE_BYTES = 400, WHY_BYTES = 512 };
+
+/* A cluster keeps the recipe that it was created with, which may be older than `step_env`. If it
+ * has the package and the backup step of an installed recipe, it runs the same client, and so needs
+ * the same protection. */
+static void inherit_step_env(struct raft_recipe *recipe)
+{
+    static struct raft_spec_file file; /* large */
+    static struct raft_recipe installed;
+    char names[RECIPES_TEXT];
+    char *rest = nullptr;
+    recipes_list(" ", names);
+
+    for (char *name = strtok_r(names, " ", &rest); name != nullptr && !recipe->has_step_env;
+         name = strtok_r(nullptr, " ", &rest)) {
+        char path[PATH_MAX];
+        char why[WHY_BYTES];
+        bool is_read = recipes_find(name, path) &&
+                       raft_spec_load(path, &file, why, sizeof why) == RAFT_OK &&
+                       raft_recipe_read(&file.spec, path, &installed, why, sizeof why) == RAFT_OK;
+        raft_spec_file_finish(&file);
+
+        if (is_read && strcmp(installed.package, recipe->package) == 0 &&
+            strcmp(installed.backup.step.target, recipe->backup.step.target) == 0) {
+            memcpy(recipe->step_env, installed.step_env, sizeof recipe->step_env);
+            recipe->has_step_env = installed.has_step_env;
+        }
+    }
+}
 
 const struct raft_recipe *server_require_step(const struct call *call, const struct raft_spec *spec,
                                               const char *name)
@@ -34,6 +64,8 @@ const struct raft_recipe *server_require_step(const struct call *call, const str
     if (tool->step.source == RAFT_RECIPE_NONE) {
         server_steps_refuse_missing(call, name);
     }
+
+    inherit_step_env(&recipe);
     return &recipe;
 }
 

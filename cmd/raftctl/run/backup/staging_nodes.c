@@ -2,6 +2,8 @@
 /* Makes the restored directories of socket servers, and checks that the servers will find them. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -60,28 +62,125 @@ static bool find_subdirectory(const char *parent, const char *other, char found[
     return found[0] != 0;
 }
 
+/* The directories of one node. */
+struct node_folders {
+    struct backup_path present;
+    struct backup_path staged;
+};
+
+static struct node_folders find_folders(const struct call *call, raft_id id)
+{
+    char name[16];
+    snprintf(name, sizeof name, "n%u", id);
+    return (struct node_folders){backup_join(call->paths.data, name), staging_find(call, name)};
+}
+
 /* A variable or a configuration file may name the data directory too. A server that is up has
  * created that directory, and would start empty if the restored data were in another one. */
 static void refuse_other_directory(const struct call *call, raft_id id)
 {
-    char name[16];
-    snprintf(name, sizeof name, "n%u", id);
-    const struct backup_path present = backup_join(call->paths.data, name);
-    const struct backup_path staged = staging_find(call, name);
-
+    const struct node_folders folders = find_folders(call, id);
     char used[NAME_MAX + 1];
     char restored[NAME_MAX + 1];
-    if (find_subdirectory(staged.text, present.text, restored)) {
+    if (find_subdirectory(folders.staged.text, folders.present.text, restored)) {
         return;
     }
 
-    if (find_subdirectory(present.text, nullptr, used) &&
-        find_subdirectory(staged.text, nullptr, restored)) {
+    if (find_subdirectory(folders.present.text, nullptr, used) &&
+        find_subdirectory(folders.staged.text, nullptr, restored)) {
         staging_give_up(
             call, complain(call, EXIT_REFUSED,
-                           "%s runs with the directory %s, but its restored data is in %s; run "
+                           "n%u runs with the directory %s, but its restored data is in %s; run "
                            "raftctl down, and restore with the settings that name that directory",
-                           name, used, restored));
+                           id, used, restored));
+    }
+}
+
+/* Lists the files of `folder` that lie in a directory which `other` lacks, with relative paths. The
+ * caller frees the list. */
+static struct raft_json *list_unmatched(const char *folder, const char *other)
+{
+    struct backup_path root;
+    raft_text_format(root.text, sizeof root.text, "%s", folder);
+
+    struct raft_json *files = raft_json_array();
+    FTS *walk = fts_open((char *[]){root.text, nullptr}, FTS_PHYSICAL | FTS_NOCHDIR, nullptr);
+    ASSERT(walk != nullptr);
+    for (const FTSENT *entry; (entry = fts_read(walk)) != nullptr;) {
+        if (entry->fts_info != FTS_F || entry->fts_level < 2) {
+            continue;
+        }
+
+        const char *relative = entry->fts_path + strlen(folder) + 1;
+        struct backup_path counterpart = backup_join(other, relative);
+        if (!staging_is_directory(dirname(counterpart.text))) {
+            raft_json_add_string(files, nullptr, relative);
+        }
+    }
+
+    fts_close(walk);
+    return files;
+}
+
+/* Are these files of the same name in different subdirectories of the node? Deeper directories may
+ * be named after the data, as snapshots are. */
+static bool is_moved(const char *one, const char *other)
+{
+    return strcmp(strrchr(one, '/'), strrchr(other, '/')) == 0 &&
+           strncmp(one, other, strcspn(one, "/") + 1) != 0;
+}
+
+/* Finds a file that the node has in another place than its restored data has. */
+static bool find_moved_file(const struct node_folders *folders, char used[PATH_MAX],
+                            char restored[PATH_MAX])
+{
+    struct raft_json *present = list_unmatched(folders->present.text, folders->staged.text);
+    struct raft_json *staged = list_unmatched(folders->staged.text, folders->present.text);
+    bool is_found = false;
+
+    for (size_t i = 0; !is_found && i < raft_json_count(staged); i++) {
+        for (size_t k = 0; !is_found && k < raft_json_count(present); k++) {
+            const char *one = raft_json_string_at(staged, i);
+            const char *other = raft_json_string_at(present, k);
+            is_found = is_moved(one, other);
+            if (is_found) {
+                raft_text_format(restored, PATH_MAX, "%s", one);
+                raft_text_format(used, PATH_MAX, "%s", other);
+            }
+        }
+    }
+
+    raft_json_free(&present);
+    raft_json_free(&staged);
+    return is_found;
+}
+
+/* Only the files of a stopped cluster show with which variables it ran. A node that was wiped shows
+ * nothing. One node that agrees with the restore is enough, because all have the same variables,
+ * and the damaged directory of another one may have been renamed. */
+static void refuse_other_variables(const struct call *call, const struct raft_spec *spec)
+{
+    char used[PATH_MAX];
+    char restored[PATH_MAX];
+    raft_id differing = 0;
+
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const struct node_folders folders = find_folders(call, spec->nodes[i].id);
+        char shared[NAME_MAX + 1];
+        if (find_moved_file(&folders, used, restored)) {
+            differing = spec->nodes[i].id;
+        } else if (find_subdirectory(folders.staged.text, folders.present.text, shared)) {
+            return;
+        }
+    }
+
+    if (differing != 0) {
+        staging_give_up(
+            call, complain(call, EXIT_REFUSED,
+                           "n%u has its data in %s, but its restored data is in %s; repeat the "
+                           "restore with the variables with which the cluster ran, or move the "
+                           "unused data out of the nodes' directories in %s",
+                           differing, dirname(used), dirname(restored), call->paths.data));
     }
 }
 
@@ -307,6 +406,10 @@ void staging_make_nodes(struct call *call, const struct raft_spec *spec)
         struct raft_json *environment = find_environment(call);
         stage_voters(call, &restored, environment);
         raft_json_free(&environment);
+    }
+
+    if (!view_runs(call->view)) {
+        refuse_other_variables(call, &restored);
     }
 
     for (uint32_t i = 0; view_runs(call->view) && i < call->view->nodes_count; i++) {

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/quote.h"
 #include "cluster/remove.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
@@ -430,4 +431,31 @@ void swap_resume(const struct call *call)
                   "completed the interrupted restore of cluster %s; its previous data is in %s",
                   call->paths.name, kept);
     }
+}
+
+struct backup_path swap_find_pending_values(const struct call *call)
+{
+    return backup_join(call->paths.data, RAFT_RECIPE_SHARED_FOLDER "/.pending");
+}
+
+void swap_warn_of_pending_values(const struct call *call)
+{
+    const struct backup_path pending = swap_find_pending_values(call);
+    DIR *directory = opendir(pending.text);
+    bool has_values = false;
+    for (const char *name; (name = raft_file_next(&directory)) != nullptr;) {
+        has_values |= name[0] != '.';
+    }
+
+    if (!has_values) {
+        return;
+    }
+
+    const struct backup_path shared = backup_join(call->paths.data, RAFT_RECIPE_SHARED_FOLDER);
+    const char *name = call->paths.name;
+    call_warn(call,
+              "the restore of a backup with other keys has not finished; if the servers are sealed "
+              "or reject their keys, they have taken that backup, so complete the restore with: "
+              "raftctl -c %s down && mv %s/* %s && raftctl -c %s up -d",
+              name, raft_quote_word(pending.text).text, raft_quote_word(shared.text).text, name);
 }

@@ -64,4 +64,11 @@ void swap_commit(const struct call *call, struct swap *swap);
  * is fatal. */
 void swap_resume(const struct call *call);
 
+/* A server takes a backup before the cluster can take the values of `setup` that belong to it. They
+ * wait in this directory, until a start has shown that the cluster's values fit its data. */
+struct backup_path swap_find_pending_values(const struct call *call);
+
+/* If there are such values, says how to make them those of the cluster. */
+void swap_warn_of_pending_values(const struct call *call);
+
 #endif

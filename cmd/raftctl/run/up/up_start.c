@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/remove.h"
 #include "children/starter.h"
 #include "cluster/swap.h"
 #include "dialect/names.h"
@@ -500,6 +501,14 @@ static void await_shutdown(struct call *call)
     }
 }
 
+/* Servers that have elected a leader since their start have accepted the cluster's values. */
+static void drop_pending_values(const struct call *call)
+{
+    if (call->view->leader != 0) {
+        (void)raft_remove_tree(swap_find_pending_values(call).text); /* They only cause a hint. */
+    }
+}
+
 int up_start(struct up *up, uint64_t *seq)
 {
     struct call *call = up->call;
@@ -527,6 +536,10 @@ int up_start(struct up *up, uint64_t *seq)
 
     if (up->runs && !up->is_restore) {
         lab_restart_old(call);
+    }
+
+    if (!up->is_restore) {
+        swap_warn_of_pending_values(call);
     }
 
     int code = wait_for_leader(call, start_seq);
@@ -557,6 +570,7 @@ int up_start(struct up *up, uint64_t *seq)
 
     if (!up->runs || up->is_restore) {
         finish_cold_start(call);
+        drop_pending_values(call);
     }
     return EXIT_DONE;
 }
