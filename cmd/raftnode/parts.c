@@ -20,6 +20,7 @@
 #include "log/directory.h"
 #include "server/writes.h"
 #include "spec/founders.h"
+#include "spec/recipe_access.h"
 #include "spec/spec_file.h"
 
 enum { SNAPSHOT_KEEP_DEFAULT = 1024 };
@@ -409,7 +410,7 @@ void fill_settings(const struct node_options *options, struct parts *parts)
                                .append_max = spec->append_max,
                                .fresh = options->fresh && options->start == nullptr && is_founder,
                                .transport = spec->transport,
-                               .http_open = spec->http_open,
+                               .http_open = spec->http_open || raft_recipe_has_open_variable(),
                                .host = find_host(options)};
 
     /* A node that was added later learns the members from the log or a snapshot. */

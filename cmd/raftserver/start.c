@@ -21,6 +21,7 @@
 #include "process/family.h"
 #include "process/sockets.h"
 #include "spec/program.h"
+#include "spec/recipe_access.h"
 #include "traced.h"
 #include "traffic.h"
 #include "wire.h"
@@ -216,7 +217,7 @@ static enum raft_error launch_watched(struct launch *launch)
 {
     struct parts *parts = launch->parts;
     char why[RAFT_SHM_DETAIL];
-    bool has_door = raft_recipe_admits_only_owner(&probes.recipe, &parts->spec);
+    bool has_door = raft_recipe_needs_door(&probes.recipe, &parts->spec);
     if (has_door && !raft_door_test(parts->message, sizeof parts->message)) {
         return RAFT_LIMIT;
     }

@@ -329,16 +329,14 @@ enum raft_error raft_command_check_refused(const struct raft_spec *spec, const c
 
 static void read_once_flags(const struct raft_spec *spec, char flags[RAFT_RECIPE_RULE_BYTES])
 {
-    /* Each reader of cluster.json gets here, and most recipes need not be parsed. */
     flags[0] = 0;
-    if (strstr(spec->recipe, "\"once\"") == nullptr) {
-        return;
-    }
-
     char why[WHY_BYTES];
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
-        memcpy(flags, recipe->once, sizeof recipe->once);
+        /* A recipe of etcd may be older than the field. */
+        bool is_implied = recipe->is_etcd && recipe->once[0] == 0;
+        raft_text_format(flags, RAFT_RECIPE_RULE_BYTES, "%s",
+                         is_implied ? "--force-new-cluster" : recipe->once);
     }
     free(recipe);
 }
@@ -353,8 +351,7 @@ static bool is_any_flag(const char *word, const struct raft_words *flags)
     return false;
 }
 
-void raft_command_take_once(const struct raft_spec *spec, char arguments[RAFT_SPEC_OWN_BYTES],
-                            char once[RAFT_SPEC_OWN_BYTES])
+void raft_command_take_once(const struct raft_spec *spec, char *line, char *once, size_t bytes)
 {
     static const struct raft_words_rules rules = {.is_folded = true};
     char list[RAFT_RECIPE_RULE_BYTES];
@@ -365,22 +362,23 @@ void raft_command_take_once(const struct raft_spec *spec, char arguments[RAFT_SP
 
     /* A line that cannot be split is refused when it is run. */
     (void)raft_words_split(list, &rules, &flags, why, sizeof why);
-    (void)raft_words_split(arguments, &(struct raft_words_rules){0}, &words, why, sizeof why);
+    (void)raft_words_split(line, &(struct raft_words_rules){0}, &words, why, sizeof why);
 
-    char lasting[RAFT_SPEC_OWN_BYTES] = "";
+    char *lasting = raft_calloc(1, bytes);
     bool is_value = false; /* of a flag for one start */
     once[0] = 0;
     for (size_t i = 0; i < words.count; i++) {
         bool is_once = is_any_flag(words.words[i], &flags);
-        (void)raft_spec_program_append(is_once || is_value ? once : lasting, RAFT_SPEC_OWN_BYTES,
+        (void)raft_spec_program_append(is_once || is_value ? once : lasting, bytes,
                                        words.words[i]); /* The whole line has fitted. */
         is_value = is_once && has_separate_value(&words, i);
     }
 
     if (once[0] != 0) {
-        memcpy(arguments, lasting, sizeof lasting);
+        memcpy(line, lasting, bytes);
     }
 
+    free(lasting);
     raft_words_finish(&flags);
     raft_words_finish(&words);
 }

@@ -6,7 +6,8 @@
  * A recipe's `fixed` lists the flags on which a server's stored data depends, such as its data
  * directory. No change of a command line may give one of them another value.
  *
- * Its `once` lists the flags that apply to one start only. No stored command line has one.
+ * Its `once` lists the flags that apply to one start only. A command line that was stored before
+ * its recipe listed such a flag is still valid, and `up` drops the flag.
  */
 #ifndef RAFT_SPEC_COMMAND_H
 #define RAFT_SPEC_COMMAND_H
@@ -69,11 +70,11 @@ enum raft_error raft_command_check_change(const struct raft_spec *former,
                                           const struct raft_spec *wanted, char *message,
                                           size_t message_bytes);
 
-/* Moves the flags of the recipe's `once`, with their values, from a line of arguments to `once`. */
-void raft_command_take_once(const struct raft_spec *spec, char arguments[RAFT_SPEC_OWN_BYTES],
-                            char once[RAFT_SPEC_OWN_BYTES]);
+/* Moves the flags of the recipe's `once`, with their values, from `line` to `once`. Both have
+ * `bytes`. */
+void raft_command_take_once(const struct raft_spec *spec, char *line, char *once, size_t bytes);
 
-/* Refuses a cluster in which any node's command has such a flag. */
+/* Refuses a wanted cluster in which any node's command has such a flag. */
 enum raft_error raft_command_check_once(const struct raft_spec *spec, char *message,
                                         size_t message_bytes);
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* The key that keeps other users away from the gossip of a recipe's servers over UDP. */
+/* What keeps other users away from a recipe's servers: the door, and the key of gossip over UDP. */
+#include "spec/recipe_access.h"
+
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -8,7 +11,17 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "serializer/base64.h"
-#include "spec/recipe.h"
+
+bool raft_recipe_has_open_variable(void)
+{
+    const char *value = getenv(RAFT_OPEN_VARIABLE);
+    return value != nullptr && strcmp(value, "1") == 0;
+}
+
+bool raft_recipe_needs_door(const struct raft_recipe *recipe, const struct raft_spec *spec)
+{
+    return raft_recipe_admits_only_owner(recipe, spec) && !raft_recipe_has_open_variable();
+}
 
 bool raft_recipe_make_gossip_key(const char *node_folder, char path[PATH_MAX])
 {

@@ -417,10 +417,6 @@ enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, siz
         return RAFT_INVALID;
     }
 
-    if (raft_command_check_once(spec, message, message_bytes) != RAFT_OK) {
-        return RAFT_INVALID;
-    }
-
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         problem = find_node_problem(spec, &spec->nodes[i]);
         if (problem != nullptr) {

@@ -40,7 +40,7 @@ static void read_change(const struct raft_spec *spec, const struct raft_json *js
     }
 
     raft_text_format(change->lasting, sizeof change->lasting, "%s", given);
-    raft_command_take_once(spec, change->lasting, change->once);
+    raft_command_take_once(spec, change->lasting, change->once, sizeof change->once);
 
     /* Arguments for one start do not clear the lasting ones. */
     if (change->lasting[0] != 0 || change->once[0] == 0) {

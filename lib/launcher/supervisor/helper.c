@@ -19,6 +19,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "spec/recipe.h"
+#include "spec/recipe_access.h"
 
 enum {
     CHECK_MS = 20,
@@ -149,9 +150,9 @@ static bool launch(struct raft_supervisor *supervisor, const struct raft_recipe_
 
     char why[RAFT_CHILD_TEXT];
     const char *given = words->spec->program_folder;
-    const struct raft_helper_launch how = {
-        argv, environment, given[0] != 0 ? given : folder, output,
-        raft_recipe_admits_only_owner(words->recipe, words->spec)};
+    const struct raft_helper_launch how = {argv, environment, given[0] != 0 ? given : folder,
+                                           output,
+                                           raft_recipe_needs_door(words->recipe, words->spec)};
     helper->program = supervisor->options->runner->start(&how, why, sizeof why);
     if (helper->program == nullptr) {
         raft_text_format(helper->failure, sizeof helper->failure, "the recipe's helper: %s", why);

@@ -50,6 +50,22 @@ ask() {
   assert_regex "$output" ' 403$'
 }
 
+@test "RAFTCTL_HTTP_OPEN opens only the run that it starts" {
+  cluster_home
+  for _ in new existing; do
+    RAFTCTL_HTTP_OPEN=1 raftctl up 1 -d
+    run -0 ask -X PUT -d other
+    assert_output " 204"
+    run -5 raftctl up -d --no-http-open
+    raftctl down
+
+    raftctl up -d
+    run -0 ask
+    assert_regex "$output" ' 403$'
+    raftctl down
+  done
+}
+
 @test "another user with the token is served" {
   cluster_home
   echo 'http_token: sesame' > "$RAFTCTL_HOME/token.yaml"

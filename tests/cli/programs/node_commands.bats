@@ -77,6 +77,25 @@ take_starts() { sort ran | paste -sd, && rm ran; }
   assert_output --partial 'one start'
 }
 
+@test "up drops a stored argument that is for one start, and stores no recipe that it cannot read" {
+  raftctl up 2 -d -f server.yaml
+  raftctl restart n1 -- --anew --cache 1
+  raftctl down
+  rm ran
+  run -2 raftctl up -d -f - < <(cat server.yaml && echo 'max_nodes: 1')
+
+  echo 'once: --anew' >> server.yaml
+  run -0 raftctl up -d -f server.yaml
+  assert_output --regexp 'anew.*dropped.*n1'
+  assert_equal "$(take_starts)" 'old --name n1 --cache 1,old --name n2'
+
+  raftctl down
+  sed -i 's/--port {port}/& --anew/' "$(raftctl path)/cluster.json"
+  run -0 raftctl up -d
+  assert_output --partial dropped
+  assert_equal "$(take_starts)" 'old --name n1 --cache 1,old --name n2'
+}
+
 @test "inspect and the events name the file that a node runs, behind PATH and links" {
   mkdir bin && ln -s ../old bin/server
   PATH=$PWD/bin:$PATH raftctl up 2 -d -- server --name 'n{id}' --port '{port}'

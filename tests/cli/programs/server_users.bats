@@ -357,6 +357,7 @@ END
   run -5 intercepted RAFTCTL_HTTP_OPEN=1 "$RAFTCTL_BIN" -c inner up -d --no-http-open
   run -2 intercepted RAFTCTL_HTTP_OPEN=no "$RAFTCTL_BIN" -c inner up -d
   intercepted RAFTCTL_HTTP_OPEN=1 sh -c "'$RAFTCTL_BIN' -c inner up -d && '$RAFTCTL_BIN' -c inner down"
+  run -5 intercepted "$RAFTCTL_BIN" -c inner up -d
 }
 
 @test "a cluster of Consul or Nomad from before the gossip key takes the installed recipe" {

@@ -12,6 +12,7 @@
 #include "inject/undo.h"
 #include "project/clusters.h"
 #include "review/review.h"
+#include "spec/recipe_access.h"
 #include "spec/variant.h"
 
 #define PREFIX "scratch-"
@@ -28,11 +29,12 @@ const struct command command_discard = {
     .run = run_discard,
 };
 
-/* RAFTCTL_BASE_PORT and the like would contradict the stored description. */
+/* RAFTCTL_BASE_PORT and the like would contradict the stored description. The variable that opens
+ * the ports is no part of that. */
 static void unset_defaults_of_up(void)
 {
     for (const struct option_row *row = command_up.options; row->kind != OPTION_END; row++) {
-        if (row->env != nullptr) {
+        if (row->env != nullptr && strcmp(row->env, RAFT_OPEN_VARIABLE) != 0) {
             unsetenv(row->env);
         }
     }

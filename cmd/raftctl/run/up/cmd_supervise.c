@@ -10,6 +10,7 @@
 #include "command/command.h"
 #include "relay/door.h"
 #include "spec/recipe.h"
+#include "spec/recipe_access.h"
 #include "supervisor/process_log.h"
 #include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"
@@ -42,7 +43,7 @@ static bool needs_door(const struct raft_spec *spec)
     char unused[256]; /* A node reports a recipe that is malformed. */
     return !raft_spec_is_connected(spec) &&
            raft_recipe_read(spec, "recipe", &recipe, unused, sizeof unused) == RAFT_OK &&
-           raft_recipe_admits_only_owner(&recipe, spec);
+           raft_recipe_needs_door(&recipe, spec);
 }
 
 /* Under `test` or `exec`, this process has their filter of socket calls, so the doors could not set

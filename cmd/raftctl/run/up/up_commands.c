@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include "up/up_commands.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "project/cluster_file.h"
 #include "project/lab.h"
 #include "spec/command.h"
@@ -106,6 +108,7 @@ void up_commands_require(const struct up *up, const struct raft_spec *former,
     char message[MESSAGE_BYTES];
     refuse_fixed_flags(up, former, wanted);
     must_succeed(call, raft_spec_check(wanted, message, sizeof message), message);
+    must_succeed(call, raft_command_check_once(wanted, message, sizeof message), message);
 
     if (up->runs) {
         fatal(call, EXIT_USAGE,
@@ -114,6 +117,39 @@ void up_commands_require(const struct up *up, const struct raft_spec *former,
               "restart",
               call->paths.name, call->paths.name);
     }
+}
+
+/* `owner` names the node or nodes that have this line. */
+static bool drop_once(const struct call *call, const struct raft_spec *spec, const char *owner,
+                      char *line, size_t bytes)
+{
+    char *once = raft_malloc(bytes);
+    raft_command_take_once(spec, line, once, bytes);
+
+    bool is_dropped = once[0] != 0;
+    if (is_dropped) {
+        call_warn(call, "%s applies to one start only, so it is dropped from the command of %s",
+                  once, owner);
+    }
+
+    free(once);
+    return is_dropped;
+}
+
+bool up_commands_drop_once(const struct call *call, struct raft_spec *spec)
+{
+    if (!raft_spec_has_recipe(spec)) {
+        return false;
+    }
+
+    bool is_changed = drop_once(call, spec, "all nodes", spec->program, sizeof spec->program);
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        struct raft_spec_node *node = &spec->nodes[i];
+        char name[16];
+        raft_text_format(name, sizeof name, "n%u", node->id);
+        is_changed |= drop_once(call, spec, name, node->arguments, sizeof node->arguments);
+    }
+    return is_changed;
 }
 
 void up_commands_report(const struct up *up, const struct raft_spec *former,

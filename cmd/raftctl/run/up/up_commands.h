@@ -24,4 +24,7 @@ void up_commands_report(const struct up *up, const struct raft_spec *former,
 enum raft_error up_commands_find(const struct up *up, const struct raft_spec *spec, char *message,
                                  size_t message_bytes);
 
+/* Removes the flags for one start from the stored commands, and says so. False: there are none. */
+bool up_commands_drop_once(const struct call *call, struct raft_spec *spec);
+
 #endif

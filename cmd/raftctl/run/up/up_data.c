@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -17,13 +18,14 @@
 #include "inject/disk_faults.h"
 #include "spec/data_copy.h"
 #include "spec/program.h"
+#include "spec/recipe_access.h"
 #include "spec/timing.h"
 #include "supervisor/ports.h"
 #include "up/up_commands.h"
 #include "up/up_links.h"
 #include "up/up_tuning.h"
 
-enum { NODES_DEFAULT = 3, MESSAGE_BYTES = 2 * PATH_MAX };
+enum { NODES_DEFAULT = 3, ANSWER_MS = 10000, MESSAGE_BYTES = 2 * PATH_MAX };
 
 void up_lock_data(struct up *up)
 {
@@ -58,11 +60,13 @@ static void read_spec(const struct call *call, struct raft_spec *spec)
     must_succeed(call, raft_spec_read(path, spec, message, sizeof message), message);
 }
 
+/* Every command would refuse an invalid description, so it is not stored. */
 static void write_spec(const struct call *call, const struct raft_spec *spec)
 {
     char path[PATH_MAX];
     char message[MESSAGE_BYTES] = "";
     raft_paths_spec(&call->paths, path, sizeof path);
+    must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
     must_succeed(call, raft_spec_write(path, spec, message, sizeof message), message);
 }
 
@@ -112,7 +116,7 @@ static struct raft_spec_options read_spec_options(struct up *up)
         .lease_reads = options_given(given, "lease-reads"),
         .fast_failover = options_given(given, "fast-failover"),
         .paper = options_given(given, "paper"),
-        .http_open = options_given(given, "http-open"),
+        .http_open = options_typed(given, "http-open"),
         .snapshot_every = (uint32_t)options_number(given, "snapshot-every", 0),
         .program = keep_unless_empty(up->program),
         .program_folder = keep_unless_empty(up->folder),
@@ -407,6 +411,7 @@ static bool update_recipe(const struct up *up, struct raft_spec *spec)
 
     *spec = edited;
     spec->file = up->file->digest;
+    (void)up_commands_drop_once(call, spec); /* It is written in any case. */
     write_spec(call, spec);
     say(call, "cluster %s now uses the updated recipe from %s", call->paths.name, up->path);
     return true;
@@ -437,31 +442,66 @@ static void update_names(const struct up *up, struct raft_spec *spec, bool is_fi
     write_spec(call, spec);
 }
 
+/* Returns whether the running cluster was started with the variable that opens its ports. */
+static bool runs_with_open_variable(struct call *call)
+{
+    if (try_supervisor(call, request_new(call, "environment"), ANSWER_MS) != RAFT_OK) {
+        return false;
+    }
+
+    const struct raft_json *variables = raft_json_get(call->answer, "variables");
+    for (size_t i = 0; i < raft_json_count(variables); i++) {
+        const char *variable = raft_json_string_at(variables, i);
+        if (variable != nullptr && strcmp(variable, RAFT_OPEN_VARIABLE "=1") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Stores a changed setting http_open. That is refused while the cluster runs. */
 static void update_http_open(const struct up *up, struct raft_spec *spec)
 {
-    const struct call *call = up->call;
-    char message[256] = "";
+    struct call *call = up->call;
     bool is_in_file = up->file != nullptr && (up->file->given & RAFT_SPEC_GIVEN_HTTP_OPEN) != 0;
-    bool is_open = options_given(&call->options, "http-open") ||
+    bool must_close = options_given(&call->options, "no-http-open");
+    bool is_open = options_typed(&call->options, "http-open") ||
                    (is_in_file ? up->file->spec.http_open : spec->http_open);
-    is_open &= !options_given(&call->options, "no-http-open");
-    if (is_open == spec->http_open) {
+    is_open &= !must_close;
+    if (is_open == spec->http_open && !(up->runs && must_close)) {
         return;
     }
 
-    if (up->runs) {
+    if (!up->runs) {
+        spec->http_open = is_open;
+        write_spec(call, spec);
+        return;
+    }
+
+    bool runs_open = spec->http_open || runs_with_open_variable(call);
+    if (runs_open || is_open) {
         fatal(call, EXIT_REFUSED,
               "cluster %s is running and %sserves HTTP to %s; stop it with raftctl -c %s down, and "
               "try again",
               call->paths.name,
               raft_spec_has_servers(spec) ? "raftctl's adapter for each server " : "",
-              spec->http_open ? "every user" : "you and root only", call->paths.name);
+              runs_open ? "every user" : "you and root only", call->paths.name);
+    }
+}
+
+/* The supervisor inherits the variable, unless the option overrides it. */
+static void pass_open_variable(const struct up *up, const struct raft_spec *spec)
+{
+    const struct call *call = up->call;
+    if (options_given(&call->options, "no-http-open")) {
+        (void)unsetenv(RAFT_OPEN_VARIABLE); /* The name is valid. */
     }
 
-    spec->http_open = is_open;
-    must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
-    write_spec(call, spec);
+    if (!up->runs && !spec->http_open && raft_recipe_has_open_variable()) {
+        say(call,
+            RAFT_OPEN_VARIABLE " opens the ports of cluster %s to every local user until it stops",
+            call->paths.name);
+    }
 }
 
 /* Stores a changed setting disk_faults, which is refused while the cluster runs. Also drops the
@@ -495,7 +535,6 @@ static void update_disk_faults(const struct up *up, struct raft_spec *spec)
 static void update_fast_failover(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
-    char message[MESSAGE_BYTES] = "";
 
     /* An unchanged file must not undo the --fast-failover of an earlier `up`. */
     bool is_in_new_file = up->file != nullptr && up->file->digest != spec->file &&
@@ -518,7 +557,6 @@ static void update_fast_failover(const struct up *up, struct raft_spec *spec)
         spec->file = up->file->digest;
     }
 
-    must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
     write_spec(call, spec);
 }
 
@@ -682,6 +720,10 @@ void up_prepare_data(struct up *up)
 
     struct raft_spec spec;
     read_spec(call, &spec);
+    if (!up->runs && up_commands_drop_once(call, &spec)) {
+        write_spec(call, &spec);
+    }
+
     up_like_adopt(up, &spec);
 
     /* This is decided first, because a changed recipe updates spec.file. */
@@ -721,6 +763,7 @@ void up_prepare_data(struct up *up)
     warn_of_ignored(up, &spec);
 
     update_http_open(up, &spec);
+    pass_open_variable(up, &spec);
     update_fast_failover(up, &spec);
     update_disk_faults(up, &spec);
     update_write(up, &spec);
