@@ -90,7 +90,7 @@ take_starts() { sort ran | paste -sd, && rm ran; }
   assert_equal "$(take_starts)" 'old --name n1 --cache 1,old --name n2'
 
   raftctl down
-  sed -i 's/--port {port}/& --anew/' "$(raftctl path)/cluster.json"
+  sed -i '/"program"/s/ --name / --anew&/' "$(raftctl path)/cluster.json"
   run -0 raftctl up -d
   assert_output --partial dropped
   assert_equal "$(take_starts)" 'old --name n1 --cache 1,old --name n2'

@@ -187,7 +187,7 @@ max_txn_ops() {
 
 @test "after a restore that was killed in its step, up tells how to take the backup's values" {
   with_steps "setup: {command: 'mktemp -u secretXXXXXXXX', ok: secret, keep: {key: '(secret\w+)'}}" \
-    "backup: {command: 'cp /proc/version {file}'}" "restore: {command: 'sh $PWD/step'}" > server.yaml
+    "backup: {command: 'cp /proc/version {file}'}" "restore: {command: 'sh $PWD/step {file}'}" > server.yaml
   echo "touch $PWD/began; exec tail -f /dev/null" > step
   cluster_up 1 -f server.yaml
   key=$(raftctl port n1 --format '{setup.key}')

@@ -100,6 +100,7 @@ void up_start_supervisor(struct up *up, bool is_frozen)
         up_remove_empty(call);
     } else if (error == RAFT_INVALID) {
         up_mark_unstarted(up, EXIT_REFUSED);
+        up_remove_empty(call);
         fatal(call, EXIT_REFUSED, "%s", message);
     } else if (error != RAFT_OK) {
         fatal(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_FALSE,
