@@ -163,6 +163,7 @@ static inline int set_up(void **state)
     raft_shm_slot_clear(fixture.shm, 1);
     records[1].config_index = 6;
     records[1].config_committed = 1;
+    raft_shm_faults_write(fixture.shm, &(struct raft_faults){}); /* Only 0.13 writes none. */
     store();
     return 0;
 }

@@ -465,7 +465,8 @@ static void up_starts_what_is_down_and_says_what_it_waits_for(void **state)
     (void)state;
     standing = 0;
     fixture_service(&fixture, 4, RAFT_SHM_PROCESS_DOWN, 0);
-    expect(1, "up -t 29", "{'verb':'start','nodes':[4],'timeout_ms':30000} 31000\n");
+    expect(1, "up -t 29",
+           "{'verb':'start','continues':false,'nodes':[4],'timeout_ms':30000} 31000\n");
     expect_output("'why','nodes':[4]} 10000\nraftctl: up: n4 did not start and is down");
     expect_part("freeze", false);
     expect(1, "up -t 300 --frozen", "'nodes':[4],'timeout_ms':300000}");
