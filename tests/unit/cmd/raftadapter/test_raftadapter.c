@@ -194,7 +194,7 @@ static void send_to(const char *dest, const char *body)
     assert_false(raft_adapter_take(&adapter.common, SPAN(json)));
 }
 
-static void a_second_leader_of_a_term_is_reported_once(void **state)
+static void a_second_leader_is_reported_once_in_each_term(void **state)
 {
     (void)state;
     write_note(RAFT_SHM_NOTE_CHECKED, 9, "{'leader':9,'term':4,'line':'of n9'}");
@@ -203,11 +203,13 @@ static void a_second_leader_of_a_term_is_reported_once(void **state)
     expect_note(RAFT_SHM_NOTE_CHECKED, slots[2], "'leader':2,'term':3,'line':'{\\'src");
     expect_events("");
     send_to("n5", "'type':'append_entries','msg_id':31,'term':4");
-    send_to("n5", "'type':'append_entries','msg_id':32,'term':5");
+    send_to("n5", "'type':'append_entries','msg_id':32,'term':4");
     expect_events("n9 and n2 both lead term 4");
     assert_true(event.program.check_number == RAFT_LIVE_ELECTION + 1 && event.program.term == 4 &&
                 event.data.change == RAFT_SHM_CHANGE_VERDICT);
     assert_true(event.data.proofs[0].from == 2 && event.data.proofs[0].id == 31);
+    send_to("n5", "'type':'append_entries','msg_id':33,'term':5");
+    expect_events("n7 and n2 both lead term 5");
     adapter_tell_broken(
         nullptr, &(struct raft_program_verdict){RAFT_PROGRAM_RULE_MAJORITY, 6, {{5, -1}}}, "later");
     expect_events("later");
@@ -278,7 +280,7 @@ int main(void)
         TEST(the_end_of_stderr_is_kept_without_colours),
         TEST(a_node_that_is_frozen_alone_keeps_its_time),
         TEST(learnt_names_are_shared),
-        TEST(a_second_leader_of_a_term_is_reported_once),
+        TEST(a_second_leader_is_reported_once_in_each_term),
         TEST(applied_commands_are_compared_with_those_of_other_nodes),
         TEST(promises_and_the_end_are_in_the_record),
         TEST(each_change_of_the_folder_clears_the_promises),

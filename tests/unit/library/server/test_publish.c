@@ -166,9 +166,9 @@ static void a_new_entry_of_a_program_refreshes_its_record(void **state)
 {
     (void)state;
     publisher.record.unknown = RAFT_KNOWN_INVARIANTS;
-    assert_false(publisher.is_dirty);
+    assert_false(publisher.has_progress);
     publisher.observer.appended(publisher.observer.context, &(struct raft_entry){.index = 1});
-    assert_true(publisher.is_dirty);
+    assert_true(publisher.has_progress);
 }
 
 static void a_new_leader_of_a_program_has_the_time_of_its_deciding_vote(void **state)

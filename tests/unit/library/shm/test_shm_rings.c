@@ -151,7 +151,7 @@ static void the_sentence_of_a_change_follows_from_its_data(void **state)
         assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_WATCHER + i), later_names[i]);
     }
     assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_VERDICT), "verdict");
-    assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_VERDICT + 1), "unknown");
+    assert_string_equal(raft_shm_change_name(RAFT_SHM_CHANGE_RESTORED + 1000), "unknown");
     const struct raft_shm_event hit = raft_shm_event_of_hit(&(struct raft_hit){
         9, RAFT_BREAK_HOLD, {RAFT_POINT_AFTER_SEND, .node = 5, .peer = 7, .type = 3}, "it"});
     assert_true(hit.node == 5 && hit.breakpoint.id == 9 &&
