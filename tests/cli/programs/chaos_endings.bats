@@ -151,6 +151,12 @@ END
   assert_output --regexp '[1-9][0-9]* kept, 0 lost, 0 unread'
 }
 
+@test "raftctl test fails after a chaos that has not passed, although its command ignores that" {
+  local script='raftctl chaos --faults none --clients 2 -t 1 & raftctl wait commit+50; raftctl kill all; raftctl down; wait'
+  run -11 as_user "$RAFTCTL_BIN" test 3 --timing fast -- sh -c "$script"
+  assert_output --regexp 'raftctl chaos [^:]*: (its acknowledged writes could not be read back|it has not passed)'
+}
+
 @test "a violation after an edit fails only a test that has not allowed it" {
   printf '%s\n' "run: sh -c 'touch state; echo \$(cat $PWD/says{id}) in term 2; exec sleep 600' {port}" \
     "probe: {file: log, role: '(\\w+) in', term: 'term (\\d+)'}" > recipe.yaml

@@ -7,6 +7,7 @@
 #include "chaos/clients/lost_writes.h"
 #include "chaos/planned/rows.h"
 #include "command/judging.h"
+#include "verdict/verdict.h"
 
 static const struct chaos_check_result passed = {.result = CHAOS_OK};
 static const struct chaos_check_result not_tried = {.result = CHAOS_NOT_TRIED};
@@ -150,6 +151,19 @@ static bool lacks_only_safety(const struct chaos *chaos)
            chaos_verdict_decide(others.checks).code == EXIT_DONE;
 }
 
+/* Returns whether the test will fail if it ignores the exit code. */
+static bool is_exit_code_watched(const struct chaos *chaos)
+{
+    /* Nobody collects the exit code of a run that has outlasted its test. */
+    if (read_request_find(&chaos->listener) == READ_REQUEST_TEST_END) {
+        return false;
+    }
+
+    /* The libraries for bats and pytest, which set a scope, report the jobs that a test has not
+     * collected. `raftctl test` cannot know them. */
+    return verdict_has_scope();
+}
+
 void chaos_judge_tell_test(const struct chaos *chaos)
 {
     int code = chaos->verdict.code;
@@ -158,8 +172,7 @@ void chaos_judge_tell_test(const struct chaos *chaos)
         return;
     }
 
-    /* Nobody collects the exit code of a run that has outlasted its test. */
-    if (code == EXIT_DONE || read_request_find(&chaos->listener) != READ_REQUEST_TEST_END) {
+    if (code == EXIT_DONE || is_exit_code_watched(chaos)) {
         return;
     }
 
