@@ -129,8 +129,8 @@ static void the_sentence_of_a_change_follows_from_its_data(void **state)
         {RAFT_SHM_EVENT_FREEZE, RAFT_SHM_CHANGE_THAWED, 0, 0, "thawed: n4, n9"},
         {RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_STALE, 0, 0, "it"},
     };
-    static const char *const later_names[] = {"watcher", "anew",   "dropped", "stale",  "followed",
-                                              "voters",  "unsure", "probed",  "unknown"};
+    static const char *const later_names[] = {"watcher", "anew",   "dropped", "stale",   "followed",
+                                              "voters",  "unsure", "probed",  "handover"};
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char text[RAFT_SHM_SENTENCE];
