@@ -17,7 +17,10 @@
 #include "base/assert.h"
 #include "gate/gate.h"
 
-enum { ROUNDS = 401, COMMANDS = 2000, REPLIES_MAX = 64, T = 1000 * 1000 };
+constexpr int ROUNDS = 401;
+constexpr int COMMANDS = 2000;
+constexpr int REPLIES_MAX = 64;
+constexpr int T = 1000 * 1000;
 
 struct leader {
     struct raft_writer writer; /* first: the port */

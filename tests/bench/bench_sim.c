@@ -22,7 +22,11 @@
 
 #include "sim/sim.h"
 
-enum { SECOND = 1000 * 1000, WORLD_S = 60, NODES = 5, CLIENTS = 10, PERIOD = 10 * SECOND };
+constexpr int SECOND = 1000 * 1000;
+constexpr int WORLD_S = 60;
+constexpr int NODES = 5;
+constexpr int CLIENTS = 10;
+constexpr int PERIOD = 10 * SECOND;
 
 struct workload {
     const char *name;

@@ -16,8 +16,9 @@
 enum {
     WAIT_MS = 5000,     /* until all nodes must have parked or resumed */
     BRIEF_NS = 3000000, /* how long begin_wait() blocks; most nodes park within this time */
-    PPM = 1000000,      /* the rate of real time, in parts per million */
 };
+
+constexpr int PPM = 1000000; /* the rate of real time, in parts per million */
 
 struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
                                      const struct raft_client_request *request,

@@ -5,7 +5,11 @@
 #ifndef RAFT_BASE_UNITS_H
 #define RAFT_BASE_UNITS_H
 
-enum { MS_PER_S = 1000, US_PER_MS = 1000, US_PER_S = 1000000 };
-enum { NS_PER_US = 1000, NS_PER_MS = 1000000, NS_PER_S = 1000000000 };
+constexpr int MS_PER_S = 1000;
+constexpr int US_PER_MS = 1000;
+constexpr int US_PER_S = 1000000;
+constexpr int NS_PER_US = 1000;
+constexpr int NS_PER_MS = 1000000;
+constexpr int NS_PER_S = 1000000000;
 
 #endif

@@ -16,12 +16,10 @@
 
 #include "faults/faults.h"
 
-enum {
-    RAFT_CLOCK_RATE_MIN = 100, /* permille */
-    RAFT_CLOCK_RATE_RIGHT = 1000,
-    RAFT_CLOCK_RATE_MAX = 20000,
-    RAFT_CLOCK_OFFSET_HOURS_MAX = 87600 /* ten years */
-};
+constexpr int RAFT_CLOCK_RATE_MIN = 100; /* permille */
+constexpr int RAFT_CLOCK_RATE_RIGHT = 1000;
+constexpr int RAFT_CLOCK_RATE_MAX = 20000;
+constexpr int RAFT_CLOCK_OFFSET_HOURS_MAX = 87600; /* ten years */
 
 /* The clocks of one node, from drift.at until the next change. */
 struct raft_node_clock {

@@ -19,7 +19,9 @@
 #include "base/text.h"
 #include "supervisor/spawn.h"
 
-enum { WORKERS_MAX = RAFT_SEARCH_WORKERS_MAX, POLL_MS = 200, GRACE_SECONDS = 60 };
+constexpr int WORKERS_MAX = RAFT_SEARCH_WORKERS_MAX;
+constexpr int POLL_MS = 200;
+constexpr int GRACE_SECONDS = 60;
 #define WORKER_BYTES (UINT64_C(1) << 30) /* memory for one worker and its many processes */
 
 struct workers {

@@ -9,7 +9,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { GROWTH_NODES = 3, GROWTH_VALUE_BYTES = 64, GROWTH_WINDOW = 64 };
+constexpr int GROWTH_NODES = 3;
+constexpr int GROWTH_VALUE_BYTES = 64;
+constexpr int GROWTH_WINDOW = 64;
 
 struct growth_node {
     _Atomic uint64_t applied; /* index; 0 = it does not run yet */

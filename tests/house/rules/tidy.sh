@@ -27,7 +27,7 @@ check_files() {
     shift 2
   done
   if output=$(clang-tidy-22 --quiet --checks="$checks" -p "$build" \
-    --extra-arg=-Wno-unknown-warning-option --extra-arg=-Wno-enum-float-conversion "${files[@]}" 2>/dev/null) &&
+    --extra-arg=-Wno-unknown-warning-option "${files[@]}" 2>/dev/null) &&
     ! grep -qE ': (warning|error):' <<<"$output"; then
     touch "${clean[@]}"
   else

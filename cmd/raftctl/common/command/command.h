@@ -29,7 +29,7 @@
 
 struct call;
 
-enum { REAL_RATE_PPM = 1000000 }; /* view->rate if the cluster's clock runs at normal speed */
+constexpr int REAL_RATE_PPM = 1000000; /* view->rate if the cluster's clock runs at normal speed */
 
 /* In the environment of a command under `exec`: the name of the client. */
 #define CLIENT_VARIABLE "RAFTCTL_CLIENT"

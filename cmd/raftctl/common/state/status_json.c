@@ -20,19 +20,21 @@
 #include "view/crash.h"
 #include "view/fields.h"
 
+constexpr double SHARES_PER_PERCENT = (double)RAFT_LINK_SHARE_MAX / 100;
+
 void status_json_add_link(struct raft_json *to, const struct raft_link *shape, uint32_t zeros)
 {
     static const struct {
         const char *key;
         double unit; /* the stored value of one percent, millisecond or Mbit/s */
     } qualities[RAFT_LINK_QUALITY_COUNT] = {
-        [RAFT_LINK_LOSS] = {"loss_percent", RAFT_LINK_SHARE_MAX / 100.0},
-        [RAFT_LINK_DUP] = {"dup_percent", RAFT_LINK_SHARE_MAX / 100.0},
-        [RAFT_LINK_REORDER] = {"reorder_percent", RAFT_LINK_SHARE_MAX / 100.0},
-        [RAFT_LINK_CORRUPT] = {"corrupt_percent", RAFT_LINK_SHARE_MAX / 100.0},
+        [RAFT_LINK_LOSS] = {"loss_percent", SHARES_PER_PERCENT},
+        [RAFT_LINK_DUP] = {"dup_percent", SHARES_PER_PERCENT},
+        [RAFT_LINK_REORDER] = {"reorder_percent", SHARES_PER_PERCENT},
+        [RAFT_LINK_CORRUPT] = {"corrupt_percent", SHARES_PER_PERCENT},
         [RAFT_LINK_DELAY] = {"delay_ms", 1000},
         [RAFT_LINK_JITTER] = {"jitter_ms", 1000},
-        [RAFT_LINK_BANDWIDTH] = {"bandwidth_mbit", 1e6 / RAFT_LINK_RATE_STEP},
+        [RAFT_LINK_BANDWIDTH] = {"bandwidth_mbit", 1e6 / (double)RAFT_LINK_RATE_STEP},
     };
 
     for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {

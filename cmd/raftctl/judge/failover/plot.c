@@ -11,8 +11,16 @@
 #include "failover/grid.h"
 
 /* In pixels. The legend is below the plot, with one row for each result. */
-enum { LEFT = 46, MARGIN = 22, TOP = 40, BOTTOM = 250, LEGEND = 308, ROW = 20, LETTER = 8 };
-enum { PICTURE_WIDTH = 760, TICK_WIDTH = 44, LOGARITHMIC_RATIO = 10 };
+constexpr int LEFT = 46;
+constexpr int MARGIN = 22;
+constexpr int TOP = 40;
+constexpr int BOTTOM = 250;
+constexpr int LEGEND = 308;
+constexpr int ROW = 20;
+constexpr int LETTER = 8;
+constexpr int PICTURE_WIDTH = 760;
+constexpr int TICK_WIDTH = 44;
+constexpr int LOGARITHMIC_RATIO = 10;
 
 /* Colour-blind readers can tell these colours apart (Okabe and Ito); the dashes survive a print. */
 static const char *const colours[] = {"#0072b2", "#d55e00", "#009e73", "#cc79a7",

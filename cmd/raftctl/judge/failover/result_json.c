@@ -13,11 +13,9 @@
 #define SCHEMA        "raftctl.bench_failover/1"
 #define SCHEMA_OF_ALL "raftctl.bench_failover_comparison/1"
 
-enum {
-    ROUND_BYTES_MAX = 1024, /* leaves room for the indentation that jq adds */
-    FILE_BYTES_MAX = FAILOVER_RESULTS_MAX * FAILOVER_ROUNDS_MAX * ROUND_BYTES_MAX,
-    TIME_MS_MAX = INT32_MAX
-};
+constexpr int ROUND_BYTES_MAX = 1024; /* leaves room for the indentation that jq adds */
+constexpr int FILE_BYTES_MAX = FAILOVER_RESULTS_MAX * FAILOVER_ROUNDS_MAX * ROUND_BYTES_MAX;
+constexpr int TIME_MS_MAX = INT32_MAX;
 
 static const struct {
     const char *name;

@@ -19,7 +19,9 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
-enum { SHRINK_SECONDS = 60, HEAD_LINES = 2, FILES_MAX = 1000 };
+constexpr int SHRINK_SECONDS = 60;
+constexpr int HEAD_LINES = 2;
+constexpr int FILES_MAX = 1000;
 
 /* Sets finding->story. Returns false if a replay of it does not fail in exactly the same way. */
 static bool shrink(const struct sim_search *search, struct raft_search_shrinking *shrinking,

@@ -20,7 +20,7 @@ static int format_normal_link(const struct raft_link *link, char text[CELL_BYTES
         return snprintf(text, CELL_BYTES, "%u", ms);
     }
 
-    double rate = (double)link->quality[RAFT_LINK_BANDWIDTH] * RAFT_LINK_RATE_STEP;
+    double rate = (double)link->quality[RAFT_LINK_BANDWIDTH] * (double)RAFT_LINK_RATE_STEP;
     size_t prefix = 0;
     for (; rate >= 1000 && prefix < 3; prefix++) {
         rate /= 1000;

@@ -23,7 +23,11 @@
 #include "rules/facts.h"
 #include "sim/sim.h"
 
-enum { NODES_MAX = 5, LINES_MAX = 4096, MS = 1000, SEEDS = 8, SECONDS = 8 };
+constexpr int NODES_MAX = 5;
+constexpr int LINES_MAX = 4096;
+constexpr int MS = 1000;
+constexpr int SEEDS = 8;
+constexpr int SECONDS = 8;
 
 /* A line that a program will print. */
 struct line {

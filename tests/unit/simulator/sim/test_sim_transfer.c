@@ -16,7 +16,10 @@
 #include "app/kv.h"
 #include "sim/internal.h"
 
-enum { MS = 1000, SECOND = 1000 * MS, NODES = 3, VALUE = 1000 * 1000 };
+constexpr int MS = 1000;
+constexpr int SECOND = 1000 * MS;
+constexpr int NODES = 3;
+constexpr int VALUE = 1000 * 1000;
 
 /* The quality of all links, and the limits of a transfer. */
 struct quality {

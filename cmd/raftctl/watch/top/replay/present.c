@@ -11,7 +11,7 @@
 #include "narrator/election.h"
 #include "top/words.h"
 
-enum { TRAVEL_MS = 400 };
+constexpr int TRAVEL_MS = 400;
 
 void top_held_ring_update(struct top_held_ring *held, const struct raft_view *view,
                           const struct top_details *details)

@@ -12,7 +12,9 @@
 
 #include "base/text.h"
 
-enum { STATUS_WIDTH = 14, PAIR_WIDTH_MAX = 56, BRAILLE = 0x2800 };
+constexpr int STATUS_WIDTH = 14;
+constexpr int PAIR_WIDTH_MAX = 56;
+constexpr int BRAILLE = 0x2800;
 
 #define CELL_ASPECT 2.0 /* height of a cell by its width */
 #define STRETCH_MAX 5.5 /* horizontal radius in columns by the vertical radius in rows */
@@ -271,7 +273,7 @@ static bool has_room(const struct canvas *canvas, struct point middle, int lengt
 static bool write_label(const struct canvas *canvas, const struct top_ring_arrow *arrow,
                         const struct ring_path *path, const char *text, int aside)
 {
-    enum { TRIES = 24 };
+    constexpr int TRIES = 24;
     double usual = arrow->share * (arrow->look.is_answer ? 0.4 : 0.55);
     for (int i = 0; i < TRIES; i++) {
         double distance = ceil(i / 2.0) / TRIES;
