@@ -150,7 +150,6 @@ static inline int set_up(void **state)
     shell("mkdir -p -m 700 data/demo");
     assert_int_equal(raft_spec_fill(&options, &spec, message, sizeof message), RAFT_OK);
     fixture_open_still(&fixture, 4);
-    raft_shm_faults_write(fixture.shm, &(struct raft_faults){}); /* as a supervisor does first */
     memset(records, 0, sizeof records);
     for (raft_id id = 1; id <= 4; id++) {
         spec.nodes[id - 1].endpoint.port = (uint16_t)(10 + id);
