@@ -39,6 +39,7 @@ static bool parse_control(struct top_keyboard *keyboard, uint8_t byte, uint32_t 
 static bool parse_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
 static bool parse_skipped(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
 static bool parse_bracketed(struct top_keyboard *keyboard, uint8_t byte, uint32_t *key);
+static size_t measure_text(const uint8_t *text, size_t left);
 static bool looks_pasted(const struct top_keyboard *keyboard, bool is_line);
 static void begin_paste(struct top_keyboard *keyboard, enum top_keyboard_state state);
 static void add_pasted(struct top_paste *paste, uint8_t byte);
@@ -49,22 +50,31 @@ void top_keyboard_feed(struct top_keyboard *keyboard, const uint8_t *bytes, size
     keyboard->left = count;
 }
 
-/* True for bytes that may continue a sequence whose ESC came long ago. None of them is a key of the
- * dashboard. */
-static bool may_continue_escape(uint8_t byte)
+/* True if the unread bytes continue a sequence whose ESC came long ago. Some of the bytes that open
+ * a sequence are also keys, but a terminal sends the rest of the sequence along with them. */
+static bool continues_escape(const struct top_keyboard *keyboard)
 {
-    return byte != 0 && strchr("[O]P_^\\", byte);
+    static const char openers[] = "[O]P_^";
+    const uint8_t *text = keyboard->next;
+    size_t length = measure_text(text, keyboard->left);
+
+    size_t opened = 0;
+    while (opened < length && memchr(openers, text[opened], sizeof openers - 1)) {
+        opened++;
+    }
+    return text[0] == '\\' || (opened > 0 && opened < length);
 }
 
 bool top_keyboard_next(struct top_keyboard *keyboard, bool is_line, uint32_t *key)
 {
     bool found = false;
     while (!found && keyboard->left > 0) {
-        bool is_text =
-            keyboard->state == TOP_KEYBOARD_TYPED ||
-            (keyboard->state == TOP_KEYBOARD_AFTER_ESCAPE && !may_continue_escape(*keyboard->next));
+        if (keyboard->state == TOP_KEYBOARD_AFTER_ESCAPE && !continues_escape(keyboard)) {
+            keyboard->state = TOP_KEYBOARD_TYPED;
+        }
 
         /* A paste can begin only in plain text, not inside a sequence or a UTF-8 character. */
+        bool is_text = keyboard->state == TOP_KEYBOARD_TYPED;
         if (is_text && keyboard->character_bytes == 0 && looks_pasted(keyboard, is_line)) {
             begin_paste(keyboard, TOP_KEYBOARD_BURST);
         }
@@ -124,10 +134,8 @@ static bool parse_byte(struct top_keyboard *keyboard, uint8_t byte, uint32_t *ke
     case TOP_KEYBOARD_TYPED:
         return parse_typed(keyboard, byte, key);
     case TOP_KEYBOARD_ESCAPE:
-        return parse_escape(keyboard, byte, key);
     case TOP_KEYBOARD_AFTER_ESCAPE:
-        return may_continue_escape(byte) ? parse_escape(keyboard, byte, key)
-                                         : parse_typed(keyboard, byte, key);
+        return parse_escape(keyboard, byte, key);
     case TOP_KEYBOARD_CONTROL:
         return parse_control(keyboard, byte, key);
     case TOP_KEYBOARD_STRING:

@@ -200,6 +200,21 @@ static void test_sequence_after_a_pause(void **state)
     assert_string_equal(keys, "<27>j");
 }
 
+static void test_keys_after_escape_that_could_open_a_sequence(void **)
+{
+    static const char *const typed[] = {"[", "]", "O", "P", "[[]"};
+    for (size_t i = 0; i < sizeof typed / sizeof typed[0]; i++) {
+        char escape[64] = "";
+        char keys[64] = "";
+        keyboard = (struct top_keyboard){};
+        send_bytes("\033", 1, false, escape, sizeof escape);
+        wait_long(escape, sizeof escape);
+        send_bytes(typed[i], strlen(typed[i]), false, keys, sizeof keys);
+        assert_string_equal(escape, "<27>");
+        assert_string_equal(keys, typed[i]);
+    }
+}
+
 /* Alt+[ looks like the start of a sequence; an incomplete sequence must not block the keyboard. */
 static void test_end_of_an_incomplete_sequence(void **state)
 {
@@ -366,6 +381,7 @@ int main(void)
         cmocka_unit_test(test_escape_and_alt),
         cmocka_unit_test(test_alt_acts_on_a_page_only),
         cmocka_unit_test(test_sequence_after_a_pause),
+        cmocka_unit_test(test_keys_after_escape_that_could_open_a_sequence),
         cmocka_unit_test(test_end_of_an_incomplete_sequence),
         cmocka_unit_test(test_bracketed_paste),
         cmocka_unit_test(test_fast_input_counts_as_pasted),
