@@ -252,6 +252,16 @@ struct read_back chaos_writes_plan_reads(const struct chaos *chaos, struct raft_
         .limit_ms = READING_MS_MAX};
 }
 
+static bool are_all_nodes_down(const struct raft_view *view)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (!raft_view_is_down(&view->nodes[i])) {
+            return false;
+        }
+    }
+    return view->nodes_count > 0;
+}
+
 bool chaos_writes_find_doubt(const struct chaos *chaos, const struct read_back_counts *counts,
                              struct chaos_doubt *doubt)
 {
@@ -271,6 +281,16 @@ bool chaos_writes_find_doubt(const struct chaos *chaos, const struct read_back_c
                counts->doubted);
         doubt->advice = "if only the leader serves reads and they are never stale, set reads: "
                         "linearizable in the recipe";
+        return true;
+    }
+
+    if (counts->has_stalled && are_all_nodes_down(chaos->call->view)) {
+        append(doubt->seen, sizeof doubt->seen,
+               "%" PRIu64 " of the acknowledged writes could not be read: all nodes are down",
+               counts->unread);
+        doubt->advice =
+            "raftctl events shows how the nodes ended; if you stop them yourself, start "
+            "them again before chaos ends";
         return true;
     }
 

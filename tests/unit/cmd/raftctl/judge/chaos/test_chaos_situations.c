@@ -6,6 +6,7 @@
 #include <poll.h>
 
 #include "base/process.h"
+#include "chaos/clients/lost_writes.h"
 #include "chaos/judge.h"
 #include "chaos/planned/faults.h"
 #include "chaos/planned/repair.h"
@@ -630,6 +631,22 @@ static void a_write_that_is_not_read_back_is_no_pass(void **state)
     expect_output("1 of 3 acknowledged writes is lost");
 }
 
+static void reads_that_stall_without_a_running_node_name_that_cause(void **)
+{
+    const struct read_back_counts counts = {.unread = 3, .has_stalled = true};
+    struct chaos_doubt doubt;
+
+    for (uint32_t i = 0; i < view.nodes_count; i++) {
+        assert_true(chaos_writes_find_doubt(&chaos, &counts, &doubt));
+        assert_non_null(strstr(doubt.advice, "--timeout"));
+        view.nodes[i].process = RAFT_SHM_PROCESS_DOWN;
+    }
+
+    assert_true(chaos_writes_find_doubt(&chaos, &counts, &doubt));
+    assert_non_null(strstr(doubt.seen, "all nodes are down"));
+    assert_null(strstr(doubt.advice, "--timeout"));
+}
+
 /* -- elections and members --------------------------------------------------------------------- */
 
 /* The voters refuse each other when the node with the longer log is back. */
@@ -841,6 +858,7 @@ int main(void)
         TEST(a_cluster_that_hangs_during_the_reads_fails),
         TEST(a_lost_write_is_still_found_after_a_stall),
         TEST(a_write_that_is_not_read_back_is_no_pass),
+        TEST(reads_that_stall_without_a_running_node_name_that_cause),
         TEST(a_majority_that_cannot_elect_fails_in_any_situation),
         TEST(a_failed_failover_is_not_awaited_again),
         TEST(a_leader_is_awaited_only_if_it_could_be_seen),
