@@ -354,6 +354,22 @@ static void print_outage_blind_spot(const struct raft_run_figure *figure, FILE *
     }
 }
 
+static void print_unwatched(const struct raft_run_figure *figure, FILE *file)
+{
+    if (figure->most != UINT64_MAX) {
+        fprintf(file,
+                "it may have lasted %s, because no client reported for that long around a fault or "
+                "change; keep raftctl load running, or use a higher bound",
+                raft_duration_show(figure->most, RAFT_DURATION_OUTAGE).text);
+        return;
+    }
+
+    fputs("a server's stalls show only while a client writes; run raftctl load in the "
+          "background during every fault and change, or skip the others with --after SEQ; a "
+          "put step that is a command is too slow to measure them",
+          file);
+}
+
 /* Says what raftctl could not see, and which condition can be used instead. */
 static void print_blind_spot(const struct raft_run_figure *figure, FILE *file)
 {
@@ -371,10 +387,7 @@ static void print_blind_spot(const struct raft_run_figure *figure, FILE *file)
               file);
         break;
     case RAFT_BLIND_UNWATCHED:
-        fputs("a server's stalls show only while a client writes; run raftctl load in the "
-              "background during every fault and change, or skip the others with --after SEQ; a "
-              "put step that is a command is too slow to measure them",
-              file);
+        print_unwatched(figure, file);
         break;
     case RAFT_BLIND_PAUSE:
         fprintf(file, "it may have lasted %s, because load paused between its writes; raise --rate",

@@ -9,10 +9,48 @@
 /* A leader reports a wait once it has lasted a second (publish/stall.h). */
 enum { UNREPORTED_WAIT_US_MAX = US_PER_S - 1 };
 
+static uint64_t clip_us(const struct raft_run_meter *meter, raft_time begin, raft_time end);
+
+/* Call it when the clients count as writing again, or for the first time. */
+static void end_lapse(struct raft_run_meter *meter)
+{
+    const struct raft_outages *outages = &meter->timeline.outages;
+    const struct raft_writers *writers = &outages->writers;
+    struct raft_run_lapses *lapses = &meter->lapses;
+    raft_time now = outages->last.cluster_us;
+
+    if (writers->ended == 0 || raft_outages_has_open_wait(outages)) {
+        lapses->unbounded = writers->missed;
+    } else if (writers->missed >= lapses->begin) {
+        /* The last acknowledgement may be as old as a pause and a wait that has no event. */
+        raft_time slack_us = MIN(writers->pause_us + RAFT_WRITERS_WAIT_US, lapses->begin);
+        lapses->longest_us = MAX(lapses->longest_us, clip_us(meter, lapses->begin - slack_us, now));
+    }
+    lapses->bounded = writers->missed;
+}
+
+/* Gives the item to the timeline, and notes whether a lapse begins or ends with it. */
+static void take_item(struct raft_run_meter *meter, const struct raft_archive_item *item)
+{
+    const struct raft_outages *outages = &meter->timeline.outages;
+    bool were_writing = raft_writers_are_writing(&outages->writers);
+    raft_time waiting_since =
+        raft_outages_has_open_wait(outages) ? outages->wait.begin.cluster_us : UINT64_MAX;
+
+    raft_timeline_item(&meter->timeline, item);
+
+    bool are_writing = raft_writers_are_writing(&outages->writers);
+    if (were_writing && !are_writing) {
+        meter->lapses.begin = MIN(waiting_since, outages->writers.ended);
+    } else if (!were_writing && are_writing) {
+        end_lapse(meter);
+    }
+}
+
 void raft_run_meter_item(struct raft_run_meter *meter, const struct raft_archive_item *item)
 {
     struct raft_timeline *timeline = &meter->timeline;
-    raft_timeline_item(timeline, item);
+    take_item(meter, item);
     if (item->kind != RAFT_ARCHIVE_EVENT || item->is_in_gap) {
         return;
     }
@@ -21,6 +59,7 @@ void raft_run_meter_item(struct raft_run_meter *meter, const struct raft_archive
     if (item->event.seq <= meter->after) {
         meter->from = (struct raft_instant){time, timeline->end};
         meter->first_failover = timeline->failovers.count;
+        meter->lapses.longest_us = 0;
     }
 
     if (meter->first_elected == 0 && timeline->outages.leader.id != 0) {
@@ -148,6 +187,16 @@ static void allow_for_pauses(const struct raft_run_meter *meter,
     }
 }
 
+/* Returns whether the clients have seen every disturbance that is not within a lapse. */
+static bool has_only_lapses(const struct raft_run_meter *meter, const struct raft_outage_list *list)
+{
+    struct raft_outages outages = meter->timeline.outages;
+    if (outages.writers.missed == meter->lapses.bounded) {
+        outages.writers.missed = meter->lapses.unbounded;
+    }
+    return raft_outages_are_of_writers(&outages, list, meter->from.cluster_us);
+}
+
 static struct raft_run_figure measure_outage(const struct raft_run_meter *meter,
                                              const struct raft_view *view,
                                              const struct raft_outage_list *list)
@@ -169,6 +218,10 @@ static struct raft_run_figure measure_outage(const struct raft_run_meter *meter,
 
     if (raft_outages_are_of_writers(&meter->timeline.outages, list, meter->from.cluster_us)) {
         allow_for_pauses(meter, list, &figure);
+    } else if (has_only_lapses(meter, list)) {
+        /* No outage outlasts the acknowledgements around it, whatever happened between them. */
+        allow_for_pauses(meter, list, &figure);
+        allow_for(&figure, RAFT_BLIND_UNWATCHED, meter->lapses.longest_us);
     } else if (raft_view_kind(view) == RAFT_KIND_SERVER) {
         allow_for(&figure, RAFT_BLIND_UNWATCHED, UINT64_MAX);
     } else if (meter->timeline.outages.has_unseen_waits) {

@@ -9,6 +9,14 @@
 #include "timeline/timeline.h"
 #include "view/run_figures.h"
 
+/* A "lapse" is a time in which a server's clients did not report, between two acknowledgements. */
+struct raft_run_lapses {
+    raft_time begin;     /* of the last lapse, or of the wait that it has interrupted */
+    uint64_t longest_us; /* of those that hide a disturbance (view/writers.h) */
+    raft_time bounded;   /* the last disturbance that such a lapse hides; 0 = none */
+    raft_time unbounded; /* the last one that was missed outside a lapse; 0 = none */
+};
+
 /* Before the first item it is all 0, except for `after` and raft_reading_begin(). */
 struct raft_run_meter {
     struct raft_timeline timeline; /* the owner frees it */
@@ -17,6 +25,7 @@ struct raft_run_meter {
     size_t first_failover;         /* the first one in the timeline's list that ended after it */
     raft_time first_elected;       /* when the run got its first leader; 0 = it has had none */
     raft_time first_served;        /* when a leader first accepted writes; 0 = none has */
+    struct raft_run_lapses lapses;
 };
 
 void raft_run_meter_item(struct raft_run_meter *meter, const struct raft_archive_item *item);

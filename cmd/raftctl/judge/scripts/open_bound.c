@@ -211,11 +211,13 @@ const char *open_bound_find(struct open_bound *bound)
         return nullptr;
     }
 
-    if (is_broken_by(bound, RAFT_CONDITION_OUTAGE, bound->condition->figures.outage.least)) {
+    const struct raft_run_figure *outage = &bound->condition->figures.outage;
+    if (is_broken_by(bound, RAFT_CONDITION_OUTAGE, outage->least)) {
         return "an outage has just broken the bound";
     }
 
-    if (bound->condition->figures.outage.blind_spot == RAFT_BLIND_UNWATCHED) {
+    if (outage->blind_spot == RAFT_BLIND_UNWATCHED &&
+        is_broken_by(bound, RAFT_CONDITION_OUTAGE, outage->most)) {
         return "no client was writing during the last fault or change";
     }
 

@@ -817,7 +817,7 @@ static void a_bound_is_unknown_after_a_change_that_no_client_has_seen(void **sta
     expect_answers(3000, "outage<1s", "y");
     process(3100, 3, RAFT_SHM_PROCESS_UP);
     start_writing(4000);
-    expect_answers(5000, "outage<1h", "?");
+    expect_answers(5000, "outage<2s", "?");
     expect_coverage(RAFT_INCIDENTS_UNWATCHED);
 
     meter.after = timeline->seq;
@@ -829,6 +829,37 @@ static void a_bound_is_unknown_after_a_change_that_no_client_has_seen(void **sta
     tell(6600, RAFT_SHM_WRITERS_STOP, 6000);
     expect_answers(7000, "outage<1h", "?");
     expect_list("");
+}
+
+/* On a busy machine the lease of a client expires although it goes on writing. */
+static void acknowledgements_around_a_lapse_bound_its_outage(void **)
+{
+    begin_run(false);
+    start_writing(100);
+    process(2590, 3, RAFT_SHM_PROCESS_DOWN);
+    tell(2600, RAFT_SHM_WRITERS_STOP, 2000);
+    tell(2601, RAFT_SHM_WRITERS_START, 2601);
+    expect_answers(2700, "outage<1h", "?");
+    tell(3000, RAFT_SHM_WRITERS_ACKED, 2990);
+    expect_answers(3100, "outage<1200ms outage<1300ms", "?y");
+
+    /* A wait that the lapse interrupts may have lasted through it. */
+    tell(4300, RAFT_SHM_WRITERS_WAIT, 4000);
+    tell(6600, RAFT_SHM_WRITERS_STOP, 6000);
+    expect_answers(6700, "outage<1h", "?");
+    start_writing(7000);
+    expect_answers(7100, "outage<2s outage<3s outage<3300ms", "n?y");
+}
+
+static void a_lapse_does_not_bound_a_change_before_the_first_write(void **)
+{
+    begin_run(false);
+    process(50, 3, RAFT_SHM_PROCESS_DOWN);
+    start_writing(100);
+    process(2590, 3, RAFT_SHM_PROCESS_UP);
+    tell(2600, RAFT_SHM_WRITERS_STOP, 2000);
+    start_writing(2601);
+    expect_answers(3000, "outage<1h", "?");
 }
 
 static void a_client_that_is_cut_off_is_no_outage_and_needs_no_writer(void **)
@@ -891,6 +922,8 @@ int main(void)
         TEST(no_bound_passes_on_what_was_not_seen),
         TEST(a_servers_outages_are_the_waits_of_its_clients),
         TEST(a_bound_is_unknown_after_a_change_that_no_client_has_seen),
+        TEST(acknowledgements_around_a_lapse_bound_its_outage),
+        TEST(a_lapse_does_not_bound_a_change_before_the_first_write),
         TEST(a_client_that_is_cut_off_is_no_outage_and_needs_no_writer),
         TEST(the_roles_continue_an_outage_that_the_clients_have_left),
     };
