@@ -72,8 +72,9 @@ struct raft_condition_term {
     uint64_t number; /* term, commit, failovers; the microseconds of outage; the role
                         of state, the substate; the id of a breakpoint, 0 = any */
     uint64_t base; /* commit+N: commit index when it was first known; converged: the one to pass */
-    raft_time base_at; /* converged: when to take `base` */
-    int first;         /* EXTENSION: its arguments are [first, end) */
+    uint64_t next_base; /* converged: the index that replaces `base`; 0 = none yet */
+    raft_time base_at;  /* converged: when to take or replace `base` */
+    int first;          /* EXTENSION: its arguments are [first, end) */
     int end;
     bool holds;      /* at the last look, with its negation */
     bool is_unknown; /* at the last look */

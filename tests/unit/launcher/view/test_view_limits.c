@@ -297,6 +297,34 @@ static void probed_nodes_converge_while_clients_write(void **state)
     raft_condition_free(&condition);
 }
 
+/* Such a program may tell its followers of a commit only along with the next entry. */
+static void stdio_nodes_converge_while_they_keep_up_with_writes(void **)
+{
+    static const struct {
+        raft_time ms;
+        raft_index leader, commit, applied; /* the last two are those of n3 */
+        bool holds;
+    } looks[] = {{0, 12, 11, 11, false},    {1000, 20, 19, 19, false}, {1100, 25, 19, 19, false},
+                 {1200, 30, 29, 19, false}, {1300, 40, 39, 39, true},  {3000, 60, 59, 59, true},
+                 {5000, 80, 59, 59, false}, {5100, 90, 89, 89, true}};
+    char message[200] = "";
+    struct raft_condition *condition = parse("converged", 0, message, sizeof message);
+
+    for (size_t i = 0; i < sizeof looks / sizeof looks[0]; i++) {
+        struct raft_view_node *nodes = begin(3);
+        view.cluster.lacks = RAFT_PROGRAM_LACKS;
+        view.now += looks[i].ms * 1000;
+        for (uint32_t n = 0; n < 3; n++) {
+            nodes[n].node.last = looks[i].leader + 1;
+            nodes[n].node.commit = n == 2 ? looks[i].commit : looks[i].leader;
+            nodes[n].node.applied = n == 2 ? looks[i].applied : looks[i].leader;
+            nodes[n].node.heard = view.now;
+        }
+        assert_int_equal(raft_condition_holds(condition, judge()), looks[i].holds);
+    }
+    raft_condition_free(&condition);
+}
+
 static void a_condition_on_a_node_uses_that_node(void **state)
 {
     (void)state;
@@ -501,6 +529,7 @@ int main(void)
         cmocka_unit_test(converged_compares_each_field),
         cmocka_unit_test(converged_compares_what_probes_show),
         cmocka_unit_test(probed_nodes_converge_while_clients_write),
+        cmocka_unit_test(stdio_nodes_converge_while_they_keep_up_with_writes),
         cmocka_unit_test(a_condition_on_a_node_uses_that_node),
         cmocka_unit_test(stable_needs_two_timeouts),
         cmocka_unit_test(all_includes_later_nodes_unless_it_is_removed),
