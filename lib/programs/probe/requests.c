@@ -501,7 +501,10 @@ bool raft_probe_admit(struct raft_probe_caller *caller, struct raft_span command
         return false;
     }
 
-    uint32_t open_max = raft_recipe_runs_program(step) ? OPEN_COMMANDS_MAX : OPEN_MAX;
+    /* A comparison sends one request at a time, and must succeed beside those of busy clients. */
+    bool is_comparison = op == RAFT_PROBE_HASH || op == RAFT_PROBE_POSITION;
+    uint32_t open_max =
+        raft_recipe_runs_program(step) && !is_comparison ? OPEN_COMMANDS_MAX : OPEN_MAX;
     if (*caller->is_set_up && caller->open_count < open_max) {
         return true;
     }

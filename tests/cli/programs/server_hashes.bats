@@ -7,7 +7,7 @@ load ../helpers.bash
 
 damage() { "$CHECKOUT/tests/programs/servers/etcd_damage.py" "$(raftctl port "$1" --format '{folder}')/$1.etcd/member/snap/db" "${@:2}"; }
 
-# Each node prints its file hash.ID. A request for an earlier revision reads hash.ID.REVISION.
+# up_stand_in [FIELD]: each node prints its file hash.ID. A request for an earlier revision reads hash.ID.REVISION.
 up_stand_in() {
   cat > reply << 'END'
 #!/bin/sh
@@ -20,6 +20,7 @@ END
 run: sh -c 'case \$0 in 1) echo is leader;; *) echo is follower;; esac; exec sleep 600' {id} {port}
 probe: {file: log, role: 'is (\w+)'}
 hash: {command: '$PWD/reply {id} {revision}', revision: '^(\d+)', basis: 'on (\w+)', value: 'is (\w+)'}
+${1-}
 END
   cluster_up 3 -f recipe.yaml
   echo '7 on 1 is a' | tee hash.1 hash.2 > hash.3
@@ -46,6 +47,21 @@ END
   raftctl allow violation
   run -10 raftctl check
   assert_output --partial 'the data of n3 differs from that of n1 and n2'
+}
+
+@test "a node is compared while many requests of clients are pending" {
+  mkfifo never
+  up_stand_in "put: {command: 'sh -c \"echo >> $PWD/pending; cat $PWD/never\" {key} {value}', ok: OK}"
+  for key in {1..8}; do
+    "$RAFTCTL_BIN" put "$key" 1 --at n1 -t 60 &> /dev/null 3>&- &
+    clients+=($!)
+  done
+  until [[ -e pending && $(wc -l < pending) == 8 ]]; do poll_pause; done
+
+  run -0 raftctl check
+  kill "${clients[@]}" || true
+  wait "${clients[@]}" || true
+  assert_output --partial 'n1, n2 and n3 have the same hash'
 }
 
 @test "a hash step needs its revision" {
