@@ -49,12 +49,12 @@ hash:
   command: >-
     sh -c 'export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=http://{host}:{port2};
     hash=$(etcdctl endpoint hashkv --rev {revision} --command-timeout 25s -w json) || exit;
-    case $hash in *\"compact_revision\":-1*) ;;
-    *) etcdctl get "" --prefix --keys-only --limit 1 --consistency s --rev {revision} | grep -qa . ||
+    case $hash in *\"compact_revision\":[1-9]*)
+    etcdctl get "" --prefix --keys-only --limit 1 --consistency s --rev {revision} | grep -qa . ||
     { printf "a compacted store without keys has no hash that all versions agree on"; exit 1; };; esac; echo "$hash"'
   value: '"hash":(\d+)'
   revision: '"revision":(\d+)'
-  basis: '"compact_revision":(-?\d+)'
+  basis: '"hash":\d+(?:,"compact_revision":([1-9]\d*)|())' # Without a compaction, the field is -1 or absent.
 position: {http: 'POST {port2}/v3/maintenance/status', body: '{}', revision: .header.revision,
   value: '"raftIndex": ?"(\d+)".*"raftAppliedIndex": ?"\1"'}
 add_args: --initial-cluster-state existing

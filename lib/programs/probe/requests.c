@@ -322,7 +322,7 @@ static bool copy_match(const struct step_request *request, enum raft_recipe_rule
                        struct raft_probe_answer *answer, char *text, size_t bytes)
 {
     char *found = raft_probe_field_read(find_rule(request, rule), &answer->text);
-    bool fits = found != nullptr && found[0] != 0 && strlen(found) < bytes;
+    bool fits = found != nullptr && strlen(found) < bytes;
     if (fits) {
         memcpy(text, found, strlen(found) + 1);
     }
@@ -354,8 +354,8 @@ static void take_replica_answer(const struct step_request *request,
         return;
     }
 
-    if (!copy_match(request, RAFT_RECIPE_VALUE, answer, replica.value, sizeof replica.value) &&
-        request->op == RAFT_PROBE_HASH) {
+    (void)copy_match(request, RAFT_RECIPE_VALUE, answer, replica.value, sizeof replica.value);
+    if (replica.value[0] == 0 && request->op == RAFT_PROBE_HASH) {
         reject(request, "the recipe's value rule finds no hash of up to 255 bytes: ", answer);
         return;
     }

@@ -327,6 +327,16 @@ static void the_steps_get_credentials_but_no_address(void **state)
     }
 }
 
+static void etcd_has_one_basis_until_its_first_compaction(void **state)
+{
+    (void)state;
+    load(CHECKOUT "/clusters/recipes/etcd.yaml");
+    const char *rule = recipe.hash.rules[RAFT_RECIPE_BASIS];
+    expect_match(rule, "{\"hash\":7,\"compact_revision\":-1}", "");
+    expect_match(rule, "{\"hash\":7}", "");
+    expect_match(rule, "{\"hash\":7,\"compact_revision\":10}", "10");
+}
+
 /* Returns what follows the address of a step's target. */
 static const char *skip_address(const char *target)
 {
@@ -373,6 +383,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_steps_get_credentials_but_no_address),
+        cmocka_unit_test(etcd_has_one_basis_until_its_first_compaction),
         cmocka_unit_test(both_recipes_of_etcd_have_the_same_steps),
         cmocka_unit_test(zookeeper_gives_the_whole_value_or_none),
         cmocka_unit_test(a_value_of_zookeeper_cannot_hide_its_key),
