@@ -57,6 +57,7 @@ static struct raft_note_ports unanswered;
 static char ailment[RAFT_SHM_CAUSE_TEXT];     /* what the rule `unhealthy` finds; "" = nothing */
 static char version[RAFT_NOTE_VERSION_BYTES]; /* as published; "" = unknown */
 static raft_time led_until; /* of the last answer with a role, if the node led then; else 0 */
+static uint64_t claimed_ms; /* when a node of an application last became a leader */
 static bool has_noted_setup;
 static bool has_noted_after_start; /* the note says that its steps have succeeded */
 
@@ -172,6 +173,15 @@ static void note_leadership(raft_term term)
     raft_note_evidence_write(adapter.shm, term * RAFT_NODES_MAX + adapter.slot, &evidence);
 }
 
+/* Of several leaders of an application, the view takes the newest. */
+static void note_claim(void)
+{
+    if (probes.recipe.needs_count > 0) {
+        claimed_ms = raft_clock_ms();
+        probes_write_note();
+    }
+}
+
 static void tell_observers(void)
 {
     bool has_started = adapter.common.base.observers != nullptr;
@@ -198,6 +208,7 @@ static void tell_observers(void)
     bool is_new = now.core.role != poller.told.core.role || now.core.term != poller.told.core.term;
     if (is_new && now.core.role == RAFT_ROLE_LEADER && !probes.has_wire_facts) {
         note_leadership(now.core.term);
+        note_claim();
         stale_tell_predecessors();
     }
 
@@ -370,6 +381,10 @@ void probes_write_note(void)
                      other_leader != nullptr ? other_leader : "");
     note.read_ms = probes.recipe.probes_count > 0 ? (int64_t)read_ms : INT64_MAX;
     watch_leaders(&note);
+    if (claimed_ms != 0) {
+        note.from_ms = claimed_ms;
+    }
+
     describe_trouble(note.trouble);
     memcpy(note.ailment, ailment, sizeof ailment);
     memcpy(note.version, version, sizeof version);
@@ -603,6 +618,10 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
         struct raft_node_status status = {};
         probes_status(&status);
         led_until = status.core.role == RAFT_ROLE_LEADER ? raft_shm_now(adapter.shm) : 0;
+    }
+
+    if (index == probes_find_role() && probes.recipe.needs_count > 0) {
+        claims_take_answer(answer->failure == nullptr && led_until != 0, run->began_ms);
     }
 
     update_cause(&inputs[index], answer, why_wrong);

@@ -171,6 +171,11 @@ const char *identity_find_doubt(struct raft_probe_answer *answer);
 const char *identity_find_wrong_role(bool may_follow);
 void identity_add_to_note(struct raft_note_probed *note);
 
+/* -- claims.c: for a node of an application ---------------------------------------------------- */
+
+/* Takes each result of the probe for the role, before the observers learn of it. */
+void claims_take_answer(bool leads, uint64_t asked_ms);
+
 /* -- stale.c ----------------------------------------------------------------------------------- */
 
 /* Writes an event when this leader has lost the majority, and when it has one again. `told` is the

@@ -37,6 +37,13 @@ const char *server_folder(void);
  * print it, also after a restart of the node. */
 void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const char *text);
 
+/* needs.c: for raft_relay_options.open_outer. Returns nullptr while the application does not run.
+ */
+struct raft_relay *needs_open_relay(void);
+
+/* start.c: for raft_relay_options.report. */
+void server_report_missed(uint32_t kind, const char *text);
+
 /* access.c: opens server.door. calls: as for raft_door_open(). */
 enum raft_error access_open(int calls, char *message, size_t message_bytes);
 /* Notes that the door cannot guard the program. */

@@ -69,7 +69,7 @@ void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const 
     raft_note_missed_write(adapter.shm, adapter.slot, &note);
 }
 
-static void report_missed(uint32_t kind, const char *text)
+void server_report_missed(uint32_t kind, const char *text)
 {
     if (raft_relay_is_unguarded(kind)) {
         access_fail(text);
@@ -115,10 +115,14 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                          .decoder = probes.recipe.taps_traffic ? traffic_open()
                                                                                : wire_open(),
                                          .door = server.door,
-                                         .report = report_missed,
+                                         .report = server_report_missed,
                                          .unanswered = probes_note_unanswered,
                                          .carries_stream = note_stream,
                                          .stepped = server_rest};
+
+    if (parts->spec.needs_count > 0 || parts->spec.needed_by[0] != '\0') {
+        options.open_outer = needs_open_relay;
+    }
 
     if (raft_recipe_has_own_hosts(&parts->spec)) {
         options.host = parts->self->server.host;

@@ -35,6 +35,7 @@ install(DIRECTORY clusters DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
     FILES_MATCHING PATTERN "*.yaml" PATTERN "*.json" PATTERN "*.py" PATTERN "*.go" PATTERN "go.mod" PATTERN "*.sh"
     REGEX "/clusters/(embed|exercises|recipes|testing)$" EXCLUDE)
 install(FILES clusters/testing/app.bats clusters/testing/app.py clusters/testing/example.bats clusters/testing/operations.bats
+    clusters/testing/lease.bats clusters/testing/lease.py clusters/testing/lease.yaml clusters/testing/patroni.bats
     DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/testing)
 install(FILES clusters/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters)
 install(FILES clusters/course/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/course)

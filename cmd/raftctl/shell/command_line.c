@@ -13,6 +13,7 @@
 #include "command/judging.h"
 #include "command/test_warnings.h"
 #include "help/cmd_help.h"
+#include "needs_line.h"
 #include "output/print.h"
 #include "project/cluster_file.h"
 #include "project/project.h"
@@ -65,7 +66,7 @@ int command_line_run(struct call *call, int argc, char **argv)
 
     test_create_ledger();
     judging_begin(call, argc, argv);
-    return call->command->run(call);
+    return needs_line_run(call);
 }
 
 int command_line_rehearse(struct call *call, int argc, char **argv)

@@ -88,7 +88,8 @@ struct raft_note_probed {
     bool is_removal_final;     /* the recipe has the field `removed` */
     bool is_survivor; /* it has founded the cluster anew with this list (cmd/raftserver/split.c) */
 
-    /* The last period in which a connected node led (cmd/raftserver/watch.c). */
+    /* The last period in which a connected node led (cmd/raftserver/watch.c). A node of an
+     * application has only from_ms. */
     raft_term led;
     uint64_t from_ms;
     uint64_t until_ms;

@@ -470,6 +470,10 @@ static const struct raft_fields_row rows[] = {
      .about = "Treat everything that the servers write before up returns as synced."},
     {"owner_only", RAFT_FIELD_BOOL, RECIPE(owner_only),
      .about = "Refuse all users but the cluster's owner and root on the servers' TCP ports."},
+    {"refuses_root", RAFT_FIELD_BOOL, RECIPE(refuses_root),
+     .about = "Set to true if the server does not run as root."},
+    {"needs", .take = raft_recipe_take_needs, .shape = &raft_recipe_needs_shape,
+     .about = "The clusters that this application runs on, by name."},
     {"env", .take = take_env, .shape = &raft_recipe_pairs_shape,
      .about = "Environment variables for the server."},
     {"client_env", .take = take_env, .shape = &raft_recipe_pairs_shape,
@@ -548,8 +552,8 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
 
     recipe->has_step_env = error == RAFT_OK && raft_tree_find(root, "step_env") != nullptr;
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;
-    recipe->taps_traffic =
-        recipe->wire == RAFT_RECIPE_AUTO && raft_spec_runs_program(spec) && !spec->is_embedded;
+    recipe->taps_traffic = recipe->wire == RAFT_RECIPE_AUTO && raft_spec_runs_program(spec) &&
+                           !spec->is_embedded && recipe->needs_count == 0;
     recipe->reads_traffic = recipe->taps_traffic && !probes_raft_state(recipe);
 
     raft_tree_free(&root);

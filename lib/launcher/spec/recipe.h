@@ -168,6 +168,14 @@ struct raft_recipe_tool {
     bool is_offline; /* restore: it makes the data of one node, not through a running server */
 };
 
+/* How `up` creates a cluster that an application needs. 0 and "" mean that it is not given. */
+struct raft_recipe_need {
+    char name[RAFT_SPEC_NEED_NAME_MAX + 1];
+    char like[64];
+    char file[PATH_MAX]; /* absolute */
+    uint32_t nodes;
+};
+
 enum raft_recipe_wire { RAFT_RECIPE_AUTO, RAFT_RECIPE_BYTES, RAFT_RECIPE_ETCD };
 
 /* It is large, and owns no memory. */
@@ -206,6 +214,9 @@ struct raft_recipe {
     bool forwards_changes; /* a follower passes a step for members on to the leader */
     bool sync_at_up;
     bool owner_only;
+    bool refuses_root;
+    uint32_t needs_count; /* 0 = it is no application */
+    struct raft_recipe_need needs[RAFT_SPEC_NEEDS_MAX];
     uint32_t max_nodes;  /* 0 = the server has no limit of its own */
     char ignore_env[64]; /* prefixes of the variables that the server does not get, with blanks */
     char fixed[RAFT_RECIPE_TEXT_BYTES];    /* flags that must not change, with blanks */

@@ -21,8 +21,8 @@ static void append_json_string(struct raft_spec *spec, const char *text, const c
     free(quoted);
 }
 
-/* Appends the absolute path of a file of `tls`. A symbolic link stays: it may be renewed. */
-static void append_tls_file(struct raft_fields *fields, const struct raft_tree *at)
+/* Appends the absolute path of a file. A symbolic link stays: it may be renewed. */
+static void append_file(struct raft_fields *fields, const struct raft_tree *at)
 {
     /* Such a file is created with the cluster. */
     if (raft_text_starts_with(at->text, RAFT_RECIPE_IN_SHARED)) {
@@ -41,6 +41,23 @@ static void append_tls_file(struct raft_fields *fields, const struct raft_tree *
     } else {
         append_json_string(fields->into, path, "");
     }
+}
+
+static bool has_key(const struct raft_tree *at, const char *key)
+{
+    return at != nullptr && at->key != nullptr && strcmp(at->key, key) == 0;
+}
+
+static bool is_needs(const struct raft_tree *at)
+{
+    return has_key(at, "needs") && at->parent->parent == nullptr;
+}
+
+/* Whether this scalar names a file, relative to the cluster file. */
+static bool is_path(const struct raft_tree *at)
+{
+    return has_key(at->parent, "tls") || is_needs(at->parent) ||
+           (has_key(at, "file") && is_needs(at->parent->parent));
 }
 
 /* Appends a key with its scalar, or with the opening bracket of its list or map. Line breaks come
@@ -71,8 +88,8 @@ static void append_value_start(struct raft_fields *fields, const struct raft_tre
         int brackets = at->count == 0 ? 2 : 1; /* An empty one is closed at once. */
         raft_text_append(spec->recipe, sizeof spec->recipe, "%.*s", brackets,
                          at->kind == RAFT_TREE_MAP ? "{}" : "[]");
-    } else if (at->parent->key != nullptr && strcmp(at->parent->key, "tls") == 0) {
-        append_tls_file(fields, at);
+    } else if (is_path(at)) {
+        append_file(fields, at);
     } else {
         append_json_string(spec, at->text, "");
     }
@@ -214,8 +231,8 @@ static void check_requests(struct raft_fields *fields, const struct raft_tree *r
     }
 }
 
-/* Returns the value after this one, depth first; nullptr = it is the last one below `top`. */
-static const struct raft_tree *find_next(const struct raft_tree *at, const struct raft_tree *top)
+const struct raft_tree *raft_recipe_find_next(const struct raft_tree *at,
+                                              const struct raft_tree *top)
 {
     if (at->first != nullptr) {
         return at->first;
@@ -235,7 +252,7 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
                         strcmp(top->key, "each") == 0 || strcmp(top->key, "env") == 0 ||
                         strcmp(top->key, "helper") == 0 || strcmp(top->key, "add_args") == 0 ||
                         strcmp(top->key, "before_start") == 0;
-    for (const struct raft_tree *at = top; at != nullptr; at = find_next(at, top)) {
+    for (const struct raft_tree *at = top; at != nullptr; at = raft_recipe_find_next(at, top)) {
         for (const char *word = strstr(at->text, "{setup."); word != nullptr;
              word = strstr(word + 1, "{setup.")) {
             if (word > at->text && word[-1] == '$') {
@@ -256,7 +273,7 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
 /* Warns of two ways to write a byte that send something else. `top` is a key of the file. */
 static void check_bytes(struct raft_fields *fields, const struct raft_tree *top)
 {
-    for (const struct raft_tree *at = top; at != nullptr; at = find_next(at, top)) {
+    for (const struct raft_tree *at = top; at != nullptr; at = raft_recipe_find_next(at, top)) {
         const char *hex = strstr(at->text, RAFT_RECIPE_HEX);
         if (at->key == nullptr || hex == nullptr || raft_recipe_measure_hex(hex) == 0) {
             continue;
@@ -316,7 +333,8 @@ static void check_rule_words(struct raft_fields *fields, const struct raft_tree 
         has_steps |= strcmp(top->key, steps[i]) == 0;
     }
 
-    for (const struct raft_tree *at = top; has_steps && at != nullptr; at = find_next(at, top)) {
+    for (const struct raft_tree *at = top; has_steps && at != nullptr;
+         at = raft_recipe_find_next(at, top)) {
         if (at->key == nullptr || !is_rule(at)) {
             continue;
         }
@@ -425,7 +443,8 @@ static void check_helper(struct raft_fields *fields, const struct raft_tree *roo
     static const char *const node_words[] = {"{id}", "{index}", "{host}", "{folder}", "{peers}"};
     const struct raft_tree *helper = raft_tree_find(root, "helper");
     if (helper == nullptr) {
-        for (const struct raft_tree *at = root; at != nullptr; at = find_next(at, root)) {
+        for (const struct raft_tree *at = root; at != nullptr;
+             at = raft_recipe_find_next(at, root)) {
             if (strstr(at->text, "{helper_port}") != nullptr) {
                 raft_fields_complain(fields, at, "{helper_port} requires the field helper");
             }
@@ -488,6 +507,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
                                       fields->message_bytes) != RAFT_OK;
 
     raft_recipe_check_value(fields, raft_tree_find(root, "run"), RAFT_RECIPE_IN_NODE);
+    raft_recipe_check_needs(fields, root, recipe);
     check_requests(fields, root);
     check_list(fields, root);
     check_position(fields, root);

@@ -20,6 +20,7 @@
 #include "base/words.h"
 #include "serializer/base64.h"
 #include "spec/command.h"
+#include "spec/needs.h"
 #include "spec/recipe_bytes.h"
 #include "spec/recipe_nats.h"
 #include "spec/recipe_placeholders.h"
@@ -404,6 +405,12 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
             is_in_string = !is_in_string;
         }
         is_escaped = *at == '\\' && !is_escaped;
+
+        size_t need_bytes = raft_needs_write_word(out, expansion->words->spec, text, at);
+        if (need_bytes > 0) {
+            at += need_bytes;
+            continue;
+        }
 
         const struct raft_placeholder found = raft_recipe_placeholder_read(text, at);
         if (write_word(out, expansion, at, &found, is_in_string)) {

@@ -83,6 +83,14 @@ struct raft_spec_predecessor {
     char name[RAFT_SPEC_NODE_NAME_MAX + 1];
 };
 
+/* A cluster that `up` has created for an application (needs.h). */
+enum { RAFT_SPEC_NEEDS_MAX = 3, RAFT_SPEC_NEED_NAME_MAX = 10 };
+struct raft_spec_need {
+    char name[RAFT_SPEC_NEED_NAME_MAX + 1]; /* as in the cluster file: "etcd" */
+    char cluster[64];                       /* "default.etcd" */
+    char addresses[2048];                   /* as `port` prints them; "" = it has not started yet */
+};
+
 struct raft_spec {
     char name[64];
     uint64_t cluster; /* random id; datagrams with another one are refused */
@@ -134,6 +142,11 @@ struct raft_spec {
     struct raft_spec_predecessor predecessors[RAFT_NODES_MAX];
     uint32_t network_count;
     struct raft_spec_fault network[RAFT_TOPOLOGY_RULES_MAX]; /* the normal qualities of links */
+
+    uint32_t needs_count;
+    struct raft_spec_need needs[RAFT_SPEC_NEEDS_MAX];
+    char needed_by[64];    /* the application for which it was created; "" = none */
+    uint64_t needed_by_id; /* the id of that cluster */
 };
 
 /* Looks up a timing: fast 150/15, lan 500/50, wan 2000/200 ms. False if there is no such name. */

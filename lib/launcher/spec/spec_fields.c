@@ -108,6 +108,15 @@ static const struct raft_fields_row id_rows[] = {{.kind = RAFT_FIELD_NUMBER,
                                                   .wanted = "an id"}};
 static const struct raft_fields_rows ids = {id_rows, 1};
 
+#define NEED(member) RAFT_FIELD_MEMBER(raft_spec_need, member)
+static const struct raft_fields_row need_rows[] = {
+    {"name", RAFT_FIELD_TEXT, ALWAYS_STORED, NEED(name), .wanted = "a name"},
+    {"cluster", RAFT_FIELD_TEXT, ALWAYS_STORED, NEED(cluster), .is_fine = raft_paths_is_name,
+     .wanted = "the name of a cluster"},
+    {"addresses", RAFT_FIELD_TEXT, NEED(addresses), .wanted = "addresses"},
+};
+static const struct raft_fields_rows needs = {need_rows, sizeof need_rows / sizeof need_rows[0]};
+
 /* A row begins with the key, its kind, and the forms that allow it; IN_BOTH is IN_FILE | IN_STORE.
  * A key has two rows if its forms differ. `given` is the bit that is set if a file has the key;
  * `up -f` compares those settings. `wanted` is the text for an error message, and `take` a function
@@ -270,6 +279,13 @@ static const struct raft_fields_row rows[] = {
     {"login", OF_RECIPE},
     {"headers", OF_RECIPE},
     {"tls", OF_RECIPE},
+    {"refuses_root", OF_RECIPE},
+    {"needs", OF_RECIPE},
+    {"needs", RAFT_FIELD_LIST, IN_STORE, LIST(needs), RANGE(1, RAFT_SPEC_NEEDS_MAX), .rows = &needs,
+     .wanted = "1 to 3 needed clusters"},
+    {"needed_by", RAFT_FIELD_TEXT, IN_STORE, SPEC(needed_by), .is_fine = raft_paths_is_name,
+     .wanted = "the name of a cluster"},
+    {"needed_by_id", RAFT_FIELD_HEX, IN_STORE, SPEC(needed_by_id)},
     {"recipe", RAFT_FIELD_TEXT, IN_STORE, SPEC(recipe), .is_fine = is_object, .wanted = "a recipe"},
     {"helper_port", RAFT_FIELD_NUMBER, IN_STORE, SPEC(helper_port), RANGE(1, UINT16_MAX),
      .wanted = "a port"},

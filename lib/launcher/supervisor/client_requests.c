@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "control/control.h"
 #include "shm/clients.h"
+#include "supervisor/needs.h"
 #include "supervisor/requests.h"
 
 static struct raft_json *answer_slot(uint64_t seq, uint32_t slot)
@@ -44,6 +45,16 @@ struct raft_json *raft_request_client(struct raft_supervisor *supervisor,
     if (strcmp(op, "signal") == 0) {
         return record_signal(supervisor, json);
     }
+    /* A command is about to change nodes of a needed cluster, or has changed them. */
+    if (strcmp(op, "announce") == 0) {
+        return raft_control_ok(raft_supervisor_report_command(supervisor, json));
+    }
+
+    if (strcmp(op, "follow") == 0) {
+        raft_needs_follow(supervisor, false);
+        return raft_control_ok(raft_shm_seq(supervisor->shm));
+    }
+
     if (strcmp(op, "report") == 0) {
         raft_writers_take_report(supervisor, json);
         return raft_control_ok(raft_shm_seq(supervisor->shm));

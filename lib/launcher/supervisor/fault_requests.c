@@ -5,9 +5,11 @@
  * also change when they expire, and when a node takes or frees a slot.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "control/control.h"
@@ -20,6 +22,7 @@
 #include "supervisor/children.h"
 #include "supervisor/members.h"
 #include "supervisor/missed_clients.h"
+#include "supervisor/needs.h"
 #include "supervisor/requests.h"
 #include "view/idle_faults.h"
 #include "view/missed.h"
@@ -35,7 +38,13 @@ static struct raft_shm_event make_event(const struct raft_supervisor *supervisor
 static void report_fault(struct raft_supervisor *supervisor, const struct raft_fault *fault,
                          enum raft_shm_change change)
 {
-    const struct raft_shm_event event = make_event(supervisor, fault, change);
+    struct raft_shm_event event = make_event(supervisor, fault, change);
+
+    /* Needed nodes have slots as clients have, but their faults disturb the application. */
+    if (raft_needs_has_fault(supervisor, fault)) {
+        event.fault.is_of_clients = 0;
+    }
+
     raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
 }
 
@@ -52,17 +61,25 @@ static raft_time begin_change(struct raft_supervisor *supervisor, struct raft_fa
     return now;
 }
 
+bool raft_fault_is_listed(const struct raft_faults *faults, uint64_t id)
+{
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        if (faults->list[i].id == id) {
+            return true;
+        }
+    }
+
+    return false;
+}
+
 /* Publishes the faults. Writes an event with `change` for each fault that is only in `former`.
  * `seq` is the first event of the change. */
 static void publish_faults(struct raft_supervisor *supervisor, const struct raft_faults *former,
                            enum raft_shm_change change, uint64_t seq)
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        bool gone = former->list[i].id != 0; /* 0: the entry was free */
-        for (uint32_t j = 0; gone && j < RAFT_FAULTS_MAX; j++) {
-            gone = supervisor->faults.list[j].id != former->list[i].id;
-        }
-        if (gone) {
+        uint64_t id = former->list[i].id; /* 0: the entry was free */
+        if (id != 0 && !raft_fault_is_listed(&supervisor->faults, id)) {
             report_fault(supervisor, &former->list[i], change);
             raft_missed_clients_check(supervisor, &former->list[i], former->ids);
             raft_idle_faults_end(supervisor->shm, &former->list[i], seq);
@@ -223,6 +240,7 @@ void raft_fault_end_expired(struct raft_supervisor *supervisor)
     if (raft_faults_expire(&supervisor->faults, now) > 0) {
         publish_faults(supervisor, &former, RAFT_SHM_CHANGE_EXPIRED,
                        raft_shm_seq(supervisor->shm) + 1);
+        raft_needs_follow(supervisor, false);
     }
 }
 
@@ -271,6 +289,34 @@ static void follow_members(const struct raft_supervisor *supervisor, const struc
 
     if (members != nullptr) {
         raft_fault_follow(fault, seen, supervisor->faults.ids);
+    }
+}
+
+void raft_fault_add_json(const struct raft_fault *fault, struct raft_json *request)
+{
+    raft_json_add_string(request, "kind", fault->kind);
+    raft_json_add_string(request, "target", fault->target);
+    raft_json_add_string(request, "rule", fault->rule);
+
+    struct raft_json *rows = raft_json_add_array(request, "rows");
+    for (uint32_t s = 0; s <= RAFT_FAULT_LATER; s++) {
+        char hex[24];
+        snprintf(hex, sizeof hex, "%" PRIx64, fault->row[s]);
+        raft_json_add_string(rows, nullptr, hex);
+    }
+
+    if (raft_link_is_shaped(&fault->link)) {
+        struct raft_json *values = raft_json_add_object(request, "link");
+        for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
+            raft_json_add_integer(values, raft_link_quality_name((enum raft_link_quality)i),
+                                  fault->link.quality[i]);
+        }
+    }
+
+    if (raft_fault_kind_of(fault) == RAFT_FAULT_CLOCK) {
+        struct raft_json *values = raft_json_add_object(request, "clock");
+        raft_json_add_count(values, "rate_permille", fault->clock.rate_permille);
+        raft_json_add_integer(values, "offset_us", fault->clock.offset_us);
     }
 }
 
@@ -338,6 +384,7 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
     raft_idle_faults_begin(supervisor->shm, &supervisor->faults, &fault);
     raft_missed_nodes_begin(supervisor, &fault);
     report_fault(supervisor, &fault, RAFT_SHM_CHANGE_MADE);
+    raft_needs_follow(supervisor, false);
 
     struct raft_json *answer = raft_control_ok(fault.since);
     raft_json_add_id(answer, "fault", 'f', fault.id);
@@ -382,10 +429,84 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
     }
 
     publish_faults(supervisor, &former, RAFT_SHM_CHANGE_HEALED, seq);
+    raft_needs_follow(supervisor, raft_json_bool(json, "reset", false));
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_integer(answer, "healed", healed);
     if (mask != 0) {
         add_removed(answer, &former, supervisor->faults.used);
     }
     return raft_missed_clients_deliver(supervisor, answer);
+}
+
+static bool has_fault(const struct raft_json *list, uint64_t id)
+{
+    for (size_t i = 0; i < raft_json_count(list); i++) {
+        if ((uint64_t)raft_json_integer(raft_json_at(list, i), "id", 0) == id) {
+            return true;
+        }
+    }
+
+    return false;
+}
+
+/* Adds a fault with the id that it has in the application. */
+static void add_mirrored(struct raft_faults *faults, const struct raft_json *json, raft_time now,
+                         uint64_t seq)
+{
+    struct raft_fault fault;
+    int64_t id = raft_json_integer(json, "id", 0);
+    int64_t for_ms = raft_json_integer(json, "for_ms", 0);
+    if (id <= 0 || raft_fault_is_listed(faults, (uint64_t)id) || !read_fault(json, &fault)) {
+        return;
+    }
+
+    fault.made = now;
+    fault.until = for_ms > 0 ? now + (raft_time)for_ms * 1000 : 0;
+    fault.since = seq;
+
+    uint64_t next_id = MAX(faults->next_id, (uint64_t)id + 1);
+    faults->next_id = (uint64_t)id;
+    enum raft_error error = raft_faults_add(faults, &fault, false, &fault.id);
+    (void)error; /* The application's list is as long as this one, and contains it. */
+    faults->next_id = next_id;
+}
+
+struct raft_json *raft_request_mirror(struct raft_supervisor *supervisor,
+                                      struct raft_client_request *request,
+                                      const struct raft_json *json)
+{
+    static struct raft_faults former;
+    struct raft_faults *faults = &supervisor->faults;
+    const struct raft_json *list = raft_json_get(json, "faults");
+    if (supervisor->spec.needed_by[0] == '\0' || list == nullptr) {
+        return raft_control_fail(request->verb, EXIT_USAGE, "malformed request");
+    }
+
+    raft_time now = begin_change(supervisor, &former);
+    uint64_t seq = raft_shm_seq(supervisor->shm) + 1;
+    for (uint64_t left = former.used; left != 0; left &= left - 1) {
+        uint64_t id = former.list[__builtin_ctzll(left)].id;
+        if (!has_fault(list, id)) {
+            (void)raft_faults_heal(faults, id, 0); /* The count is always 1. */
+        }
+    }
+
+    for (size_t i = 0; i < raft_json_count(list); i++) {
+        add_mirrored(faults, raft_json_at(list, i), now, seq);
+    }
+
+    if (raft_json_bool(json, "reset", false)) {
+        raft_shm_reset_announce(supervisor->shm);
+    }
+    publish_faults(supervisor, &former, RAFT_SHM_CHANGE_HEALED, seq);
+
+    for (uint64_t left = faults->used; left != 0; left &= left - 1) {
+        const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
+        if (!raft_fault_is_listed(&former, fault->id)) {
+            raft_idle_faults_begin(supervisor->shm, faults, fault);
+            report_fault(supervisor, fault, RAFT_SHM_CHANGE_MADE);
+        }
+    }
+
+    return raft_control_ok(raft_shm_seq(supervisor->shm));
 }

@@ -176,12 +176,18 @@ static void report(struct raft_supervisor *supervisor, const char *list_name, co
     }
 }
 
+void raft_missed_warn(struct raft_supervisor *supervisor, const char *text)
+{
+    report(supervisor, WARNINGS, text);
+}
+
 void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct raft_fault *fault,
                                const raft_id ids[RAFT_NODES_MAX])
 {
     const struct raft_shm *shm = supervisor->shm;
     struct raft_fault_clients clients;
     raft_shm_clients_read(shm, &clients);
+    (void)raft_fault_clients_take_needed(&clients);
 
     for (uint64_t left = raft_fault_slots(fault) & clients.slots; left != 0; left &= left - 1) {
         uint32_t slot = (uint32_t)__builtin_ctzll(left);

@@ -33,4 +33,7 @@ void raft_missed_clients_check_all(struct raft_supervisor *supervisor);
 struct raft_json *raft_missed_clients_deliver(struct raft_supervisor *supervisor,
                                               struct raft_json *answer);
 
+/* Writes an event, and keeps its text as a warning for the next command. */
+void raft_missed_warn(struct raft_supervisor *supervisor, const char *text);
+
 #endif

@@ -72,6 +72,7 @@ static const struct verb {
     {"clock", raft_request_fault, RAFT_GOAL_NONE, 0},
     {"sync", raft_request_sync, RAFT_GOAL_NONE, 0},
     {"heal", raft_request_heal, RAFT_GOAL_NONE, 0},
+    {"mirror", raft_request_mirror, RAFT_GOAL_NONE, 0},
     {"client", raft_request_client, RAFT_GOAL_NONE, 0},
     {"member", raft_request_member, RAFT_GOAL_NONE, 0},
     {"freeze", raft_request_time, RAFT_GOAL_PARKED, 0},

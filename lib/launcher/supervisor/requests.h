@@ -41,6 +41,7 @@ typedef struct raft_json *raft_request_handler(struct raft_supervisor *superviso
 raft_request_handler raft_request_member; /* member_requests.c */
 raft_request_handler raft_request_fault;  /* fault_requests.c: partition, link and disk */
 raft_request_handler raft_request_heal;
+raft_request_handler raft_request_mirror; /* gives a needed cluster its faults (needs.h) */
 raft_request_handler raft_request_client; /* client_requests.c */
 raft_request_handler raft_request_time;   /* time_requests.c: freeze and thaw */
 raft_request_handler raft_request_rate;
@@ -87,6 +88,11 @@ bool raft_fault_publish_topology(const struct raft_supervisor *supervisor);
 /* Gives a new node the links that the cluster file has for the node that it replaces. */
 enum raft_error raft_fault_inherit_links(struct raft_supervisor *supervisor, raft_id heir,
                                          raft_id replaced, char *message, size_t message_bytes);
+
+/* Adds a fault to a request, without its id and times. */
+void raft_fault_add_json(const struct raft_fault *fault, struct raft_json *request);
+
+bool raft_fault_is_listed(const struct raft_faults *faults, uint64_t id);
 
 /* Applies the faults that the cluster's description begins with. */
 void raft_fault_begin(struct raft_supervisor *supervisor);

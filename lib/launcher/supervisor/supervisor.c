@@ -22,6 +22,7 @@
 #include "supervisor/helper.h"
 #include "supervisor/members.h"
 #include "supervisor/missed_clients.h"
+#include "supervisor/needs.h"
 #include "supervisor/requests.h"
 #include "supervisor/restore.h"
 #include "supervisor/supervisor_setup.h"
@@ -86,6 +87,8 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
                                                       : "supervisor started: cluster resumed");
     }
 
+    raft_needs_follow(&supervisor, false);
+
     bool may_start = raft_supervisor_follow_restore(&supervisor, message, sizeof message);
     if (!may_start) {
         report_cluster(&supervisor, message);
@@ -135,6 +138,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     run_loop(&supervisor);
     raft_file_close(&supervisor.waking);
     raft_helper_end(&supervisor);
+    raft_needs_end(&supervisor, supervisor.stops_by_itself); /* `down` stops them itself. */
     raft_missed_clients_check_all(&supervisor);
 
     raft_supervisor_follow_rename(&supervisor);
@@ -176,6 +180,7 @@ static void stop_all(struct raft_supervisor *supervisor, const char *why)
 
     raft_members_copy(supervisor); /* The next start needs the present voters. */
     supervisor->leaving = true;
+    supervisor->stops_by_itself = true;
 
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
                                          .data.change = RAFT_SHM_CHANGE_GOING_DOWN};
@@ -340,6 +345,7 @@ static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
     }
     lower_to_deadline(&earliest, supervisor->run_record.deadline);
     lower_to_deadline(&earliest, supervisor->writers.lease_end_ms);
+    lower_to_deadline(&earliest, raft_needs_next(supervisor));
     lower_to_deadline(&earliest, raft_helper_next(supervisor, now));
     lower_to_deadline(&earliest, raft_members_next(supervisor, now));
     lower_to_deadline(&earliest, has_frozen && !supervisor->spec.edited ? now + EDITS_MS : 0);
@@ -394,6 +400,7 @@ static void run_loop(struct raft_supervisor *supervisor)
         raft_members_poll(supervisor, raft_clock_ms());
         raft_time_note_edits(supervisor);
         raft_fault_end_expired(supervisor);
+        raft_needs_poll(supervisor);
         raft_writers_poll(supervisor);
         raft_requests_answer(supervisor);
         raft_supervisor_record_poll(&supervisor->run_record);

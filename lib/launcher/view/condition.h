@@ -5,7 +5,7 @@
  *   leader  leader=n3  leader!=n3  no-leader  new-leader  quorum  term>=7  commit>=N  commit+N
  *   converged  stable  healthy  healed  up|down|paused|frozen NODE  frozen  break  break=b1
  *   state NODE=follower  substate NODE=NAME  last NODE>=N  event REGEX  outage<2s  failovers=0
- *   version=3.5.30
+ *   overlap=0  version=3.5.30
  *
  * They are joined by & | not (also as separate words); several arguments are joined by &. NODE is
  * any target; all its nodes must meet the condition. commit+N counts from the commit index at the
@@ -49,7 +49,7 @@ bool raft_condition_is_only_stable(const struct raft_condition *condition);
 /* Is each of its terms `stable` or `not stable`, which look back for their hold time? */
 bool raft_condition_only_looks_back(const struct raft_condition *condition);
 
-/* Has it a term `outage` or `failovers`? These need the figures of view/run_figures.h. */
+/* Has it a term such as `outage` or `failovers`? These need the figures of view/run_figures.h. */
 bool raft_condition_asks_about_run(const struct raft_condition *condition);
 
 /* Does it expect a node that is down, so that an exit is no error? */

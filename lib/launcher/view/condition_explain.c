@@ -19,16 +19,17 @@ static void print_leader(const struct raft_view *view, FILE *file)
     raft_field_highest(view, RAFT_KNOWN_TERM, term);
     if (view->leader != 0) {
         char text[RAFT_FIELD_TEXT_BYTES];
-        fputs(raft_fields_format("{id} (term {term})", view, raft_view_find(view, view->leader),
-                                 text),
-              file);
+        const char *format = raft_view_has_votes(view) ? "{id} (term {term})" : "{id}";
+        fputs(raft_fields_format(format, view, raft_view_find(view, view->leader), text), file);
         return;
     }
 
     bool knows_voters = raft_view_knows_voters(view);
-    fprintf(file, "%s (term %s, %u of %u up",
-            (view->unknown & RAFT_KNOWN_LEADER) != 0 ? "not known" : "none", term,
-            knows_voters ? view->voters_up : view->up,
+    fputs((view->unknown & RAFT_KNOWN_LEADER) != 0 ? "not known (" : "none (", file);
+    if (raft_view_has_votes(view)) {
+        fprintf(file, "term %s, ", term);
+    }
+    fprintf(file, "%u of %u up", knows_voters ? view->voters_up : view->up,
             knows_voters ? view->voters : view->nodes_count);
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -67,6 +68,9 @@ static void print_unknown_voter(const struct raft_view *view, const struct raft_
 static void print_health(const struct raft_view *view, FILE *file)
 {
     fputs(raft_health_text(view->health), file);
+    if (view->has_needed_trouble) {
+        fputs("; a cluster that it needs is not healthy", file);
+    }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (raft_view_expects_vote(view, &view->nodes[i])) {
             fprintf(file, "; n%u has no vote yet", view->nodes[i].id);
@@ -393,6 +397,11 @@ static void print_blind_spot(const struct raft_run_figure *figure, FILE *file)
         fprintf(file, "it may have lasted %s, because load paused between its writes; raise --rate",
                 raft_duration_show(figure->most, RAFT_DURATION_OUTAGE).text);
         break;
+    case RAFT_BLIND_ROLES:
+        fprintf(file,
+                "for %s, one node led while another was not seen to follow; see raftctl timeline",
+                raft_duration_show(figure->most, RAFT_DURATION_OUTAGE).text);
+        break;
     case RAFT_BLIND_NO_LEADER:
         fputs("no leader has been seen in this run; wait for leader first", file);
         break;
@@ -470,6 +479,7 @@ void raft_condition_print_value(const struct raft_condition *condition,
         print_converged(term, view, file);
         break;
     case RAFT_CONDITION_OUTAGE:
+    case RAFT_CONDITION_OVERLAP:
     case RAFT_CONDITION_FAILOVERS:
         print_figure(condition, term, file);
         break;

@@ -226,6 +226,11 @@ static bool parse_duration(struct parser *parser, struct raft_condition_term *te
         return refuse(parser, "expected a quoted comparison such as 'outage<2s' in", term->text);
     }
 
+    if (term->kind == RAFT_CONDITION_OVERLAP && strcmp(rest + bytes, "0") == 0) {
+        term->number = 0;
+        return true;
+    }
+
     return raft_duration_read(rest + bytes, 0, &term->number) ||
            refuse(parser, "expected a duration with a unit, such as 2s or 1500ms, in", term->text);
 }
@@ -352,8 +357,8 @@ static bool is_node_next(const struct parser *parser)
     complete_comparison(&ahead, word, sizeof word);
 
     /* Without a comparison, these are names that a node may have. */
-    if (strcmp(word, "outage") == 0 || strcmp(word, "failovers") == 0 ||
-        strcmp(word, "version") == 0) {
+    if (strcmp(word, "outage") == 0 || strcmp(word, "overlap") == 0 ||
+        strcmp(word, "failovers") == 0 || strcmp(word, "version") == 0) {
         return true;
     }
 

@@ -47,6 +47,7 @@ enum {
     X(LAST, "last", NODE_NUMBER)                                                                   \
     X(EVENT, "event", REGEX)                                                                       \
     X(OUTAGE, "outage", DURATION_COMPARISON)                                                       \
+    X(OVERLAP, "overlap", DURATION_COMPARISON)                                                     \
     X(FAILOVERS, "failovers", COMPARISON)                                                          \
     X(VERSION, "version", TEXT)                                                                    \
     X(EXTENSION, " ", NOTHING) /* no word has this name */

@@ -90,6 +90,14 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 
 void raft_view_judge_quorum(struct raft_view *view)
 {
+    /* Any one node of an application may lead. */
+    if (!raft_view_has_votes(view)) {
+        view->quorum = 1;
+        view->has_quorum = true;
+        view->has_seen_quorum = true;
+        return;
+    }
+
     /* has_quorum says that a quorum may be up, and has_seen_quorum that it is known to be up. If it
      * is not known who votes, only a leader proves a quorum. */
     bool has_unknown_voters = raft_view_has_unknown_voters(view);
@@ -120,6 +128,11 @@ void raft_view_reach(const struct raft_view *view, struct raft_reach *reach)
 
 bool raft_view_is_cut_off(const struct raft_view *view, raft_id id)
 {
+    if (!raft_view_has_votes(view)) {
+        const struct raft_view_node *node = raft_view_find(view, id);
+        return node != nullptr && node->lack.kind >= RAFT_SHM_LACKS_LINK;
+    }
+
     struct raft_reach reach;
     raft_view_reach(view, &reach);
     reach.able = UINT64_MAX;
@@ -349,6 +362,10 @@ static bool is_alone_against(const struct raft_view *view, const struct raft_vie
 static bool has_better_claim(const struct raft_view *view, const struct raft_view_node *a,
                              const struct raft_view_node *b)
 {
+    if (!raft_view_has_votes(view)) {
+        return a->claimed_ms > b->claimed_ms;
+    }
+
     bool is_a_alone = is_alone_against(view, a, b);
     if (is_a_alone != is_alone_against(view, b, a)) {
         return !is_a_alone;
@@ -443,6 +460,7 @@ void raft_view_read_self_report(const struct raft_shm *shm, struct raft_view_nod
     }
 
     raft_text_format(node->version, sizeof node->version, "%s", note.version);
+    node->claimed_ms = note.from_ms;
     if (node->cause.kind == RAFT_SHM_CAUSE_NONE && note.ailment[0] != 0) {
         set_cause(node, RAFT_SHM_CAUSE_TOLD, note.ailment);
     }

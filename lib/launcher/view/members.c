@@ -172,7 +172,7 @@ bool raft_view_has_unknown_voters(const struct raft_view *view)
 
 bool raft_view_knows_voters(const struct raft_view *view)
 {
-    return !raft_view_has_unknown_voters(view) &&
+    return raft_view_has_votes(view) && !raft_view_has_unknown_voters(view) &&
            (!raft_view_is_connected(view) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
 }
 

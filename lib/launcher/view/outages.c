@@ -281,20 +281,26 @@ static bool make_part(const struct raft_outages *outages, const struct raft_fail
     }
 
     /* If writes wait meanwhile, the leader reports a stall. */
-    if (interruption->is_unproven) {
+    bool has_lack = interruption->lack.kind != RAFT_SHM_LACKS_NOTHING;
+    bool explains_wait = has_lack && raft_writers_are_writing(&outages->writers);
+    if (interruption->is_unproven && !explains_wait) {
         return false;
     }
 
-    *part = (struct raft_outage){
-        .cause = {.leader = outages->leader.id,
-                  .loss = interruption->cause,
-                  .deposal = interruption->deposal,
-                  .was_killed = outages->was_killed,
-                  .no_majority_us = interruption->no_majority_us,
-                  .absence = interruption->absence},
-        .is_approximate = interruption->timing == RAFT_FAILOVER_APPROXIMATE,
-        .begin = is_before(interruption->begin, outages->served) ? outages->served
-                                                                 : interruption->begin};
+    /* The leader of an application may take writes until it gives up its role. */
+    struct raft_instant begin =
+        has_lack && !explains_wait ? interruption->proved : interruption->begin;
+
+    *part =
+        (struct raft_outage){.cause = {.leader = outages->leader.id,
+                                       .loss = interruption->cause,
+                                       .deposal = interruption->deposal,
+                                       .lack = interruption->lack,
+                                       .was_killed = outages->was_killed,
+                                       .no_majority_us = interruption->no_majority_us,
+                                       .absence = interruption->absence},
+                             .is_approximate = interruption->timing == RAFT_FAILOVER_APPROXIMATE,
+                             .begin = is_before(begin, outages->served) ? outages->served : begin};
     return true;
 }
 

@@ -54,6 +54,7 @@ struct raft_outage_cause {
     bool is_stall;                     /* the leader worked, but writes waited */
     enum raft_failover_cause loss;     /* else: what happened to it */
     struct raft_deposal deposal;       /* if that is UNKNOWN */
+    struct raft_lack lack;             /* if the leader of an application has lacked a cluster */
     bool was_killed;                   /* it went down by SIGKILL */
     enum raft_shm_stall_reason reason; /* of a stall */
     uint32_t nodes_count;              /* to which that reason applies; 0 = not known */

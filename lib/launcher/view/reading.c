@@ -10,6 +10,7 @@
 
 #include <sys/param.h>
 
+#include "base/text.h"
 #include "faults/split.h"
 #include "raft/config.h"
 #include "raft/effect.h"
@@ -102,7 +103,7 @@ bool raft_reading_reach(const struct raft_reading *reading, const struct raft_re
         }
     }
 
-    return !node->has_other_voters;
+    return !node->has_other_voters && !reading->lacks_votes;
 }
 
 bool raft_reading_is_cut_off(const struct raft_reading *reading,
@@ -255,6 +256,35 @@ static void restore_followed_leader(struct raft_reading *reading)
             !state->lacks_majority && is_followed(reading, node)) {
             take_over(reading, node);
         }
+    }
+}
+
+/* In an application, the running node that has last begun to lead replaces the others. A probe that
+ * fails for a moment changes nothing about that order. */
+static void order_claims(struct raft_reading *reading, uint64_t seq)
+{
+    uint64_t newest = 0;
+    for (uint32_t i = 0; i < reading->nodes_count; i++) {
+        struct raft_reading_node *node = &reading->nodes[i];
+        if (node->state.role == RAFT_READING_LEADER && node->claimed_seq == 0) {
+            node->claimed_seq = seq;
+        }
+
+        bool may_lead =
+            node->state.role == RAFT_READING_LEADER || node->state.role == RAFT_READING_UNKNOWN;
+        if (!may_lead || node->state.process == RAFT_SHM_PROCESS_DOWN) {
+            node->claimed_seq = 0;
+        }
+
+        if (raft_reading_runs(&node->state)) {
+            newest = MAX(newest, node->claimed_seq);
+        }
+    }
+
+    for (uint32_t i = 0; i < reading->nodes_count; i++) {
+        struct raft_reading_node *node = &reading->nodes[i];
+        node->state.needs_no_votes = node->state.role == RAFT_READING_LEADER;
+        node->state.is_replaced = node->state.needs_no_votes && node->claimed_seq < newest;
     }
 }
 
@@ -463,6 +493,11 @@ static void take_cluster(struct raft_reading *reading, struct raft_reading_node 
     } else if (change == RAFT_SHM_CHANGE_STALE || change == RAFT_SHM_CHANGE_UNSURE ||
                change == RAFT_SHM_CHANGE_FOLLOWED) {
         take_majority(reading, &node->state, change);
+    } else if (change == RAFT_SHM_CHANGE_NEEDS) {
+        node->lack = (struct raft_lack){.kind = (enum raft_shm_lack)event->needs.lack};
+        raft_text_format(node->lack.need, sizeof node->lack.need, "%s", event->data.kind);
+    } else if (change == RAFT_SHM_CHANGE_LEADS_TOO) {
+        node->state.is_unsure = false;
     } else if (change == RAFT_SHM_CHANGE_ANEW) {
         reading->term = 0; /* The leaders of a new Raft group replace those of any term. */
     }
@@ -533,6 +568,11 @@ static void take_node_event(struct raft_reading *reading, struct raft_reading_no
         return;
     }
 
+    if (reading->lacks_votes) {
+        order_claims(reading, event->seq);
+        return;
+    }
+
     judge_claim(reading, node, event->type == RAFT_SHM_EVENT_ROLE && event->role.lacks_term);
     restore_followed_leader(reading);
 }
@@ -573,6 +613,7 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
     keep_states(reading);
 
     reading->is_connected |= change == RAFT_SHM_CHANGE_WATCHER;
+    reading->lacks_votes |= change == RAFT_SHM_CHANGE_NEEDS;
 
     /* The links of a replaced fault do not work before the next one is made. */
     if ((event->type == RAFT_SHM_EVENT_FAULT && change != RAFT_SHM_CHANGE_REPLACED) ||
@@ -600,6 +641,7 @@ void raft_reading_begin(struct raft_reading *reading, const struct raft_view *vi
     reading->is_complete = true;
     reading->is_inferred = !raft_view_can(view, RAFT_CAN_REPORT);
     reading->is_connected = raft_view_is_connected(view);
+    reading->lacks_votes = !raft_view_has_votes(view);
     reading->election_timeout = view->cluster.election_timeout;
 }
 
@@ -658,6 +700,7 @@ static void fill_node(struct raft_reading *reading, const struct raft_view *view
     }
 
     node->state.is_frozen = seen->frozen && !view->frozen;
+    node->lack = seen->lack;
     /* Only a probed server reports when it is followed again. For the others the terms decide. */
     node->state.lacks_majority &= raft_view_is_polled(seen);
 

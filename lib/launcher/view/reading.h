@@ -57,6 +57,7 @@ struct raft_reading_state {
     bool is_unsure;      /* a leader, and an event has said that this is not known */
     struct raft_trigger trigger; /* of its next request; after that, `before` has it */
     raft_time commanded_until;   /* an earlier timeout is the effect of `campaign` */
+    bool needs_no_votes;         /* a leader of an application: it leads even if it is replaced */
 };
 
 struct raft_reading_node {
@@ -70,12 +71,16 @@ struct raft_reading_node {
     bool has_shown_role;        /* since its start */
     bool has_other_voters;      /* it has shown voters that are no nodes of the cluster */
     struct raft_config members; /* as it has shown them; count 0 = it has not */
+    struct raft_lack lack;      /* of a node of an application */
+    uint64_t
+        claimed_seq; /* of the event in which such a node last became a leader; 0 = it is none */
 };
 
 struct raft_reading {
     bool is_complete;  /* no event is missing, so a node that starts is a follower */
     bool is_inferred;  /* the nodes are programs or servers; set it before the first event */
     bool is_connected; /* the nodes run elsewhere, and may be of different clusters */
+    bool lacks_votes;  /* they are an application (spec/needs.h) */
     raft_time election_timeout; /* 0 = not known */
     raft_term term;             /* of the newest leader */
     struct raft_config members; /* as the supervisor has shown them; count 0 = it has not */
@@ -137,7 +142,7 @@ bool raft_reading_is_candidate(const struct raft_reading_state *state);
 bool raft_reading_leads(const struct raft_reading_state *state);
 
 /* Fills the members as this node has them, and the cuts. No node is able yet. Returns false if the
- * node has voters that are no nodes of the cluster, so that its majority is not known. */
+ * node has voters that are no nodes of the cluster, or needs none, so that no majority is known. */
 bool raft_reading_reach(const struct raft_reading *reading, const struct raft_reading_node *node,
                         struct raft_reach *reach);
 

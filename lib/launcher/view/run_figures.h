@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The figures behind the conditions `outage` and `failovers`; timeline/run_meter.h measures them.
+ * The figures behind the conditions `outage`, `overlap` and `failovers`; timeline/run_meter.h
+ * measures them.
  *
  * raftctl does not see every interruption, so a figure is a range: from what was measured up to
  * what may have gone unseen. A comparison is known only if the whole range gives the same result.
@@ -20,6 +21,7 @@ enum raft_blind_spot {
     RAFT_BLIND_UNWATCHED,    /* no client has written to a server, or not during all faults */
     RAFT_BLIND_PAUSE,        /* an outage may have begun between two writes of such a client */
     RAFT_BLIND_NO_LEADER,    /* no leader was seen, or the roles are unknown */
+    RAFT_BLIND_ROLES,        /* one node has led while another was not seen to follow */
     RAFT_BLIND_MISSING_EVENTS,
     RAFT_BLIND_CONNECTED
 };
@@ -33,6 +35,8 @@ struct raft_run_figure {
 struct raft_run_figures {
     struct raft_run_figure outage; /* the longest one, in microseconds of cluster time */
     struct raft_run_figure failovers;
+    struct raft_run_figure overlap; /* the longest one of an application, in microseconds */
+    bool has_open_overlap;          /* a node may be leading beside the leader at present */
     bool awaits_successor; /* the leader is lost, so the next election will be a failover */
     bool is_growing;       /* `outage` may change without an event */
 };

@@ -112,7 +112,7 @@ static bool has_fitting_role(const struct raft_succession_voter *voter, const st
 {
     const struct raft_reading_state *state = &node->state;
     if (node == step->leader) {
-        return raft_reading_leads(state);
+        return raft_reading_leads(state) && node->lack.kind == RAFT_SHM_LACKS_NOTHING;
     }
 
     /* Some programs do not show that they follow after a lost election. */
@@ -304,6 +304,17 @@ static struct raft_instant date_act(const struct raft_succession *succession,
     return step->now;
 }
 
+/* While the leader of an application keeps its role, the worst thing that it lacks is the cause. */
+static void blame_lack(struct raft_failover *interruption, const struct raft_lack *lack)
+{
+    if (interruption->is_unproven && lack->kind > interruption->lack.kind) {
+        interruption->lack = *lack;
+        interruption->cause =
+            lack->kind == RAFT_SHM_LACKS_LINK ? RAFT_FAILOVER_CUT_OFF : RAFT_FAILOVER_NEEDED;
+        interruption->timing = RAFT_FAILOVER_EXACT;
+    }
+}
+
 static void begin_interruption(struct raft_succession *succession, const struct step *step)
 {
     enum raft_failover_cause cause = find_act(succession, step);
@@ -319,6 +330,15 @@ static void begin_interruption(struct raft_succession *succession, const struct 
  * but a suspend precedes them. */
 static void prove_interruption(struct raft_succession *succession, const struct step *step)
 {
+    /* A failed probe does not show that the leader of an application has given up. */
+    const struct raft_reading_state *state = &step->leader->state;
+    if (step->reading->lacks_votes && raft_reading_runs(state) &&
+        state->role == RAFT_READING_UNKNOWN) {
+        return;
+    }
+
+    succession->interruption.proved = step->now;
+
     enum raft_failover_cause cause = find_act(succession, step);
     if (cause != RAFT_FAILOVER_UNKNOWN && cause != RAFT_FAILOVER_SUSPEND) {
         begin_interruption(succession, step);
@@ -667,6 +687,9 @@ static void watch_leader(struct raft_succession *succession, const struct step *
         prove_interruption(succession, step);
     }
     succession->is_out = !works;
+    if (!works) {
+        blame_lack(&succession->interruption, &step->leader->lack);
+    }
 
     /* Without a majority, most events are those of elections, and the search is cubic. */
     if (succession->majority != RAFT_MAJORITY_MISSING || !succession->is_out ||
@@ -755,6 +778,9 @@ static struct raft_failover make_failover(const struct raft_succession *successi
         failover.cause = RAFT_FAILOVER_TRANSFER; /* A server does not report that it hands over. */
     }
 
+    if (failover.is_unproven) {
+        failover.proved = end;
+    }
     failover.is_unproven = false;
     failover.was_frozen =
         succession->is_frozen ||
@@ -832,9 +858,12 @@ static void find_hit(struct raft_succession *succession, const struct step *step
                 (raft_reading_is_cut_off(step->reading, step->leader) ||
                  event->data.lossy_node == succession->leader.id);
 
+    bool loses_need = event->data.change == RAFT_SHM_CHANGE_NEEDS &&
+                      step->leader->lack.kind >= RAFT_SHM_LACKS_LINK;
+
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         succession->at_command = succession->leader;
-    } else if (cuts || (halts && event->node == succession->leader.id)) {
+    } else if (cuts || loses_need || (halts && event->node == succession->leader.id)) {
         note_hit(succession, succession->leader);
     } else if (halts && event->node == succession->at_command.id) {
         note_hit(succession, succession->at_command); /* It has handed over before its exit. */

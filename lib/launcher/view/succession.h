@@ -14,6 +14,9 @@
  * entries. An interruption that only such voters cause is "unproven". It dates an election that
  * follows, but is no evidence that the leader cannot commit.
  *
+ * The leader of an application needs no voters. Its interruption begins when it lacks a cluster
+ * that it needs (needs.h), and is unproven for as long as it says that it leads.
+ *
  * outages.h adds what this does not see: whether a working leader commits.
  *
  * Durations are in cluster time, like the election timeout, so a freeze does not count. Neither
@@ -36,6 +39,7 @@
     X(DISK, "disk", "stalled disk")                                                                \
     X(TRANSFER, "transfer", "handed over")                                                         \
     X(SUSPEND, "suspend", "suspended")                                                             \
+    X(NEEDED, "needed_cluster", "lost role")                                                       \
     X(RESTORE, "restore", "restored") /* only of an outage: no failover has this cause */
 
 enum raft_failover_cause {
@@ -88,6 +92,8 @@ struct raft_failover {
     uint64_t no_majority_us;     /* of the duration: too few nodes ran or reached each other */
     struct raft_absence absence; /* the longest one within that time */
     struct raft_deposal deposal; /* if the cause is UNKNOWN */
+    struct raft_lack lack;       /* of an application's leader, if that is the cause */
+    struct raft_instant proved;  /* then: when the leader gave up its role */
     uint64_t split_votes;        /* terms in which the votes were seen to be split */
     uint64_t failed_elections;   /* other terms that began meanwhile and got no leader */
 };

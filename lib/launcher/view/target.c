@@ -59,7 +59,8 @@ static raft_id find_name(const void *context, const char *name)
 {
     const struct raft_view *view = context;
     if (view == nullptr) {
-        return raft_spec_is_node_name(name) ? RAFT_TARGET_ABSENT : 0;
+        bool may_be_needed = strchr(name, '/') != nullptr && name[0] >= 'a' && name[0] <= 'z';
+        return may_be_needed || raft_spec_is_node_name(name) ? RAFT_TARGET_ABSENT : 0;
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (strcmp(view->nodes[i].service.name, name) == 0) {
@@ -72,7 +73,12 @@ static raft_id find_name(const void *context, const char *name)
 static uint64_t find_client(const void *context, const char *name)
 {
     const struct raft_view *view = context;
-    return view != nullptr ? raft_fault_clients_find(&view->clients, name) : 0;
+    if (view == nullptr) {
+        return 0;
+    }
+
+    return raft_fault_clients_find(&view->clients, name) |
+           raft_fault_clients_find(&view->needed, name);
 }
 
 static struct raft_target_set read_set(const char *text, const struct raft_view *view,
@@ -174,6 +180,14 @@ enum raft_error raft_target_parse(const char *text, const struct raft_view *view
         take_set(read_set(text, view, random), text, view, target, message, message_bytes);
     if (error != RAFT_OK || target->clients == 0) {
         return error;
+    }
+
+    uint64_t needed = target->clients & view->needed.slots;
+    if (needed != 0) {
+        return raft_text_fail(
+            message, message_bytes, RAFT_INVALID,
+            "%s is a node of a needed cluster; only the application's own nodes can be named here",
+            view->needed.names[__builtin_ctzll(needed)]);
     }
 
     return raft_text_fail(message, message_bytes, RAFT_INVALID,

@@ -30,6 +30,7 @@
 #include "view/contact.h"
 #include "view/members.h"
 #include "view/missed.h"
+#include "view/needs.h"
 #include "view/traffic.h"
 
 /* Until its heartbeats are measured, a leader may be silent for so many configured timeouts. */
@@ -82,8 +83,8 @@ void raft_view_read(const struct raft_shm *shm, struct raft_view *view)
 
     read_time(shm, view);
     read_faults(shm, view);
+    raft_view_read_needs(shm, view);
     read_causes(shm, view);
-
     raft_view_judge(view);
 }
 
@@ -344,6 +345,11 @@ static void find_leader(struct raft_view *view)
         return;
     }
 
+    if (!raft_view_has_votes(view)) {
+        view->leader = claimant->id;
+        return;
+    }
+
     raft_time heard = raft_view_majority_heard(view, claimant, RAFT_MEMBER_VOTER);
     raft_time old_half =
         view->joint ? raft_view_majority_heard(view, claimant, RAFT_MEMBER_OLD_VOTER) : heard;
@@ -445,6 +451,8 @@ static void set_cause_if_apart(struct raft_view *view, struct raft_view_node *no
         const char *reason = "its role is not known";
         if (refuses) {
             reason = "it rejected the last append that it responded to";
+        } else if (!raft_view_has_votes(view) && raft_view_has_role(node, RAFT_ROLE_LEADER)) {
+            reason = "it says that it leads too";
         } else if (is_known) {
             reason = "not seen to follow the leader";
         }
@@ -457,6 +465,10 @@ static bool is_stale_leader(const struct raft_view *view, const struct raft_view
     if (!raft_view_has_role(node, RAFT_ROLE_LEADER) || node->id == view->leader) {
         return false;
     }
+    if (!raft_view_has_votes(view)) {
+        return false;
+    }
+
     if (raft_view_is_contested(view) || raft_view_has_just_won(view, node)) {
         return false;
     }
@@ -610,7 +622,7 @@ static enum raft_health judge_health(const struct raft_view *view)
 {
     uint32_t alive = 0;
     uint32_t members = 0;
-    bool trouble = raft_faults_of_nodes(&view->faults) != 0;
+    bool trouble = raft_faults_of_nodes(&view->faults) != 0 || view->has_needed_trouble;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         alive += !raft_view_is_down(node);

@@ -13,6 +13,9 @@
  * cluster is frozen, the peer's vote counts too, because a new leader may have sent nothing yet.
  * Any other node in the role leader is a stale leader. A paused node is not the leader.
  *
+ * The nodes of an application do not vote. Its leader is the running node that says so, and of
+ * several such nodes the one that has begun last.
+ *
  * Some of this changes with time alone, without an event: changes_at is the time to read again.
  */
 #ifndef RAFT_VIEW_H
@@ -27,6 +30,12 @@
 #include "shm/shm.h"
 #include "spec/paths.h"
 #include "spec/spec.h"
+
+/* What keeps a node of an application from the clusters that it needs (needs.h). */
+struct raft_lack {
+    enum raft_shm_lack kind;
+    char need[RAFT_FAULT_KIND]; /* the name of that cluster, such as "etcd" */
+};
 
 struct raft_view_node {
     raft_id id;
@@ -48,6 +57,8 @@ struct raft_view_node {
     int64_t lag;              /* commit behind the highest commit known; -1 = unknown */
     struct raft_shm_disk disk;
     struct raft_shm_cause cause; /* what keeps it from its work while it is up */
+    struct raft_lack lack;
+    uint64_t claimed_ms; /* when a node of an application last became a leader: raft_clock_ms() */
 };
 
 enum raft_health {
@@ -93,6 +104,8 @@ struct raft_view {
     uint64_t missed_faults; /* bits of faults.shaping, such as a loss, that some traffic escapes */
     struct raft_topology topology;     /* the normal links */
     struct raft_fault_clients clients; /* that `exec` has named */
+    struct raft_fault_clients needed;  /* the nodes of the clusters that an application needs */
+    bool has_needed_trouble;           /* one of them does not serve, or has a fault */
     uint64_t rate; /* speed of the cluster's clock in parts per million of real time */
     struct raft_breaks breaks;
     uint64_t hits[RAFT_BREAKS_MAX]; /* of each breakpoint, skipped ones too */
@@ -152,7 +165,8 @@ void raft_view_reach(const struct raft_view *view, struct raft_reach *reach);
 /* Finds the links that deliver nothing at this time. A loss that misses TCP does not count. */
 void raft_view_cuts(const struct raft_view *view, raft_time now, struct raft_cuts *cuts);
 
-/* Would the cuts keep this node from a majority, even if all nodes ran? */
+/* Would the cuts keep this node from a majority, even if all nodes ran? For an application: does it
+ * lack the majority of a cluster that it needs? */
 bool raft_view_is_cut_off(const struct raft_view *view, raft_id id);
 
 /* Is the quorum of servers that run here unknown? It is if the leader has not shown its voters, or
@@ -163,7 +177,7 @@ bool raft_view_has_unknown_voters(const struct raft_view *view);
  * count. */
 bool raft_view_has_different_voters(const struct raft_view *view);
 
-/* False also for connected servers: any of them may have no vote. */
+/* False also for connected servers, any of which may have no vote, and for an application. */
 bool raft_view_knows_voters(const struct raft_view *view);
 
 /* Returns " if all nodes vote" if the recipe cannot show the voters, else "". It ends each sentence
@@ -200,6 +214,11 @@ static inline bool raft_view_is_connected(const struct raft_view *view)
 
 /* Can the nodes of the cluster do this? */
 bool raft_view_can(const struct raft_view *view, enum raft_ability ability);
+
+static inline bool raft_view_has_votes(const struct raft_view *view)
+{
+    return raft_view_can(view, RAFT_CAN_VOTE);
+}
 
 /* Did the present process write the node's record, not a former one? */
 bool raft_view_is_current(const struct raft_view_node *node);

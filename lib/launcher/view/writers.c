@@ -78,6 +78,10 @@ static bool is_disturbance(const struct raft_reading *reading, const struct raft
     if (event->type == RAFT_SHM_EVENT_FREEZE) {
         return event->freeze.slots != 0;
     }
+    if (event->data.change == RAFT_SHM_CHANGE_NEEDED_NODE) {
+        return event->needed_node.is_process != 0;
+    }
+
     return event->data.change == RAFT_SHM_CHANGE_MEMBER;
 }
 

@@ -17,6 +17,22 @@ uint64_t raft_fault_clients_find(const struct raft_fault_clients *clients, const
     return 0;
 }
 
+struct raft_fault_clients raft_fault_clients_take_needed(struct raft_fault_clients *clients)
+{
+    struct raft_fault_clients needed = *clients;
+    needed.slots = 0;
+
+    for (uint64_t left = clients->slots; left != 0; left &= left - 1) {
+        int slot = __builtin_ctzll(left);
+        if (strchr(clients->names[slot], '/') != nullptr) {
+            needed.slots |= UINT64_C(1) << slot;
+        }
+    }
+
+    clients->slots &= ~needed.slots;
+    return needed;
+}
+
 void raft_fault_clients_append(const struct raft_fault_clients *clients, uint64_t slots,
                                const char *separator, char *text, size_t bytes)
 {

@@ -25,6 +25,10 @@ uint64_t raft_fault_clients_find(const struct raft_fault_clients *clients, const
 void raft_fault_clients_append(const struct raft_fault_clients *clients, uint64_t slots,
                                const char *separator, char *text, size_t bytes);
 
+/* The nodes of a cluster that an application needs have such slots too, with names like "etcd/n1".
+ * Removes them from the clients, and returns them. */
+struct raft_fault_clients raft_fault_clients_take_needed(struct raft_fault_clients *clients);
+
 /* Returns the slots of the clients whose links the fault affects. */
 uint64_t raft_fault_client_slots(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX]);
 

@@ -41,7 +41,8 @@ struct raft_fault_site {
     bool (*find)(void *context, const char *target, uint64_t *slots);
     void *context;
     struct raft_fault_clients clients; /* `find` may return their slots too */
-    uint64_t inner; /* result: a story includes the links among these slots, a command would not */
+    uint64_t needed; /* those of them that are nodes of a needed cluster, and belong to "all" */
+    uint64_t inner;  /* result: a story includes the links among these slots, a command would not */
     struct raft_link_ends ends; /* of the link that was read last */
     char why[600];              /* after a function has returned false: any other error */
     bool is_network; /* the line describes normal links (topology.h), where a 0 has an effect */

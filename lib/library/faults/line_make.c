@@ -30,13 +30,18 @@ static bool is_story(const struct raft_fault_site *site)
 
 static uint64_t find_all(const struct raft_fault_site *site)
 {
-    uint64_t slots = RAFT_FAULT_LATER_BIT;
+    uint64_t slots = RAFT_FAULT_LATER_BIT | site->needed;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         if (site->ids[slot] != 0) {
             slots |= UINT64_C(1) << slot;
         }
     }
     return slots;
+}
+
+static uint64_t find_clients(const struct raft_fault_site *site)
+{
+    return site->clients.slots & ~site->needed;
 }
 
 static struct raft_fault_nodes name_slots(const struct raft_fault_site *site, uint64_t slots)
@@ -173,7 +178,7 @@ bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struc
 static bool cut_links(struct raft_fault_site *site, const struct raft_partition_spec *spec,
                       struct raft_fault *fault)
 {
-    return raft_partition_with_clients(spec, site->clients.slots, fault, site->why,
+    return raft_partition_with_clients(spec, find_clients(site), fault, site->why,
                                        sizeof site->why) == RAFT_OK;
 }
 
@@ -303,7 +308,7 @@ static bool cut_groups(struct raft_fault_site *site, const struct raft_fault_lin
         named |= group.slots;
     }
 
-    if ((named & site->clients.slots) != 0) {
+    if ((named & site->clients.slots) != 0 || site->needed != 0) {
         name_groups(site, spec, fault);
     }
 
@@ -344,6 +349,22 @@ static bool cut_shape(struct raft_fault_site *site, const struct raft_fault_line
     return cut_links(site, spec, fault);
 }
 
+/* A shape that names its nodes also covers those of needed clusters. The other shapes arrange only
+ * the application's own nodes. */
+static void add_needed_slots(const struct raft_fault_site *site, struct raft_partition_spec *spec)
+{
+    const uint32_t naming = 1U << RAFT_PARTITION_ISOLATE | 1U << RAFT_PARTITION_GROUPS |
+                            1U << RAFT_PARTITION_CUT | 1U << RAFT_PARTITION_ONE_WAY |
+                            1U << RAFT_PARTITION_STAR;
+    if ((naming >> spec->kind & 1) == 0) {
+        return;
+    }
+
+    for (uint64_t left = site->needed; left != 0; left &= left - 1) {
+        spec->slots[spec->slots_count++] = (uint32_t)__builtin_ctzll(left);
+    }
+}
+
 static bool make_partition(struct raft_fault_site *site, const struct raft_fault_line *line,
                            struct raft_fault *fault)
 {
@@ -357,6 +378,7 @@ static bool make_partition(struct raft_fault_site *site, const struct raft_fault
     }
     raft_text_append(fault->kind, sizeof fault->kind, "%s", raft_partition_name(spec.kind));
 
+    add_needed_slots(site, &spec);
     if (!cut_shape(site, line, &spec, fault)) {
         return false;
     }
@@ -410,11 +432,11 @@ static bool check_clients(struct raft_fault_site *site, const struct raft_fault 
 {
     uint64_t slots = raft_fault_slots(fault);
 
-    if ((slots & site->clients.slots) == 0) {
+    if ((slots & find_clients(site)) == 0) {
         return true;
     }
 
-    if ((slots & ~site->clients.slots) == 0) {
+    if ((slots & ~find_clients(site)) == 0) {
         return raft_fault_site_fail(site, "a client has links to nodes, not to other clients");
     }
 

@@ -32,6 +32,7 @@ struct client_room {
     struct raft_shm_client_contacts contacts;
     uint8_t has_proxy;
     uint8_t is_runner;
+    enum raft_shm_standing standing; /* of a needed node */
     struct raft_shm_client_activities activities;
     struct raft_link_queue queues[2 * RAFT_NODES_MAX]; /* see find_queue() */
 };
@@ -85,6 +86,7 @@ bool raft_shm_clients_have_contact(const struct raft_shm *shm)
 {
     struct raft_fault_clients clients;
     raft_shm_clients_read(shm, &clients);
+    (void)raft_fault_clients_take_needed(&clients);
 
     bool has_contact = false;
     for (uint64_t left = clients.slots; left != 0; left &= left - 1) {
@@ -167,6 +169,21 @@ bool raft_shm_client_is_runner(const struct raft_shm *shm, uint32_t slot)
     struct client_room room;
     raft_shm_client_room_read(shm, slot, &room, sizeof room);
     return room.is_runner != 0;
+}
+
+void raft_shm_needed_note_standing(const struct raft_shm *shm, uint32_t slot,
+                                   enum raft_shm_standing standing)
+{
+    raft_shm_client_room_write(shm, slot, offsetof(struct client_room, standing), &standing,
+                               sizeof standing);
+}
+
+enum raft_shm_standing raft_shm_needed_standing(const struct raft_shm *shm, uint32_t slot)
+{
+    struct client_room room;
+    raft_shm_client_room_read(shm, slot, &room, sizeof room);
+
+    return room.standing;
 }
 
 void raft_shm_client_note_host(const struct raft_shm *shm, uint32_t slot, bool is_host)

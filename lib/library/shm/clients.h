@@ -69,6 +69,17 @@ bool raft_shm_client_has_proxy(const struct raft_shm *shm, uint32_t slot);
 void raft_shm_client_note_runner(const struct raft_shm *shm, uint32_t slot);
 bool raft_shm_client_is_runner(const struct raft_shm *shm, uint32_t slot);
 
+/* How much a node of a needed cluster can do for the application. The best is last. */
+enum raft_shm_standing : uint8_t {
+    RAFT_SHM_STANDING_ABSENT,     /* it does not run, or reaches no majority */
+    RAFT_SHM_STANDING_LEADERLESS, /* it reaches a majority, but is not seen to have a leader */
+    RAFT_SHM_STANDING_SERVES
+};
+
+void raft_shm_needed_note_standing(const struct raft_shm *shm, uint32_t slot,
+                                   enum raft_shm_standing standing);
+enum raft_shm_standing raft_shm_needed_standing(const struct raft_shm *shm, uint32_t slot);
+
 /* Says whether this process of `exec` hosts a command of the client. That also ends with the
  * processes that share this mapping, even after kill -9. */
 void raft_shm_client_note_host(const struct raft_shm *shm, uint32_t slot, bool is_host);

@@ -10,16 +10,21 @@
 #include "base/text.h"
 #include "narrator/reasons.h"
 #include "raft/config.h"
+#include "view/needs.h"
 #include "view/round_trip.h"
 
 /* Each one writes the reason, or returns false if it does not apply. */
 typedef bool explain_function(const struct raft_view *view, struct raft_reason *reason);
 static explain_function explain_lost_data, explain_down, explain_unable_majority, explain_cut,
-    explain_slow_links, explain_voters, explain_other_trouble;
+    explain_slow_links, explain_voters, explain_other_trouble, explain_application;
 
 bool raft_reasons_view(const struct raft_view *view, struct raft_reason *reason)
 {
     *reason = (struct raft_reason){.kind = RAFT_REASON_NONE};
+    if (!raft_view_has_votes(view)) {
+        return explain_application(view, reason);
+    }
+
     return view->nodes_count > 0 &&
            (explain_lost_data(view, reason) || explain_down(view, reason) ||
             explain_unable_majority(view, reason) || explain_cut(view, reason) ||
@@ -247,6 +252,66 @@ static bool explain_voters(const struct raft_view *view, struct raft_reason *rea
 static bool explain_other_trouble(const struct raft_view *view, struct raft_reason *reason)
 {
     return view->leader != 0 && describe_worst_cause(view, RAFT_REASON_NODE, reason);
+}
+
+/* -- applications -------------------------------------------------------------------------------*/
+
+static bool explain_rivals(const struct raft_view *view, struct raft_reason *reason)
+{
+    char names[64] = "";
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (raft_view_has_role(&view->nodes[i], RAFT_ROLE_LEADER)) {
+            add_name(names, sizeof names, ++count, view->nodes[i].id);
+        }
+    }
+
+    return count > 1 &&
+           set_reason(reason, RAFT_REASON_NODE, "%u nodes say that they lead: %s.", count, names);
+}
+
+/* Names what the leader lacks, or without one what every running node lacks. */
+static bool explain_lack(const struct raft_view *view, struct raft_reason *reason)
+{
+    const struct raft_view_node *best = raft_view_find(view, view->leader);
+    for (uint32_t i = 0; i < view->nodes_count && view->leader == 0; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (raft_view_is_up(node) && (best == nullptr || node->lack.kind < best->lack.kind)) {
+            best = node;
+        }
+    }
+
+    if (best == nullptr || best->lack.kind == RAFT_SHM_LACKS_NOTHING) {
+        return false;
+    }
+
+    char text[RAFT_REASONS_TEXT];
+    raft_view_describe_lack(&best->lack, best->id, false, text, sizeof text);
+    return set_reason(reason, RAFT_REASON_CUT, "%s.", text);
+}
+
+/* Without a leader, it always finds a reason. */
+static bool explain_application(const struct raft_view *view, struct raft_reason *reason)
+{
+    if (explain_rivals(view, reason) || explain_lack(view, reason)) {
+        return true;
+    }
+
+    if (view->leader != 0) {
+        return explain_other_trouble(view, reason);
+    }
+
+    if (view->up == 0) {
+        return set_reason(reason, RAFT_REASON_DOWN, "No node is up.");
+    }
+
+    if (view->health == RAFT_HEALTH_UNKNOWN) {
+        set_advice(reason, "raftctl config shows what the probes read.");
+        return set_reason(reason, RAFT_REASON_STARTING,
+                          "The leader is unknown: not every node shows its role.");
+    }
+
+    return set_reason(reason, RAFT_REASON_TIMEOUT, "No running node says that it leads.");
 }
 
 /* -- links --------------------------------------------------------------------------------------*/

@@ -13,6 +13,11 @@ static bool is_early_loss(const struct raft_incident *first)
     if (first->outage != nullptr || first->failover->duration_us == 0) {
         return false;
     }
+    /* The old leader of an application may keep its role until the new one has begun. */
+    if (first->failover->lack.kind != RAFT_SHM_LACKS_NOTHING) {
+        return false;
+    }
+
     return first->failover->cause != RAFT_FAILOVER_TRANSFER &&
            first->failover->cause != RAFT_FAILOVER_DISK;
 }
@@ -152,6 +157,7 @@ static void describe_failover(const struct raft_failover *failover, char text[RA
     const struct raft_outage equivalent = {.cause = {.leader = failover->old_leader.id,
                                                      .loss = failover->cause,
                                                      .deposal = failover->deposal,
+                                                     .lack = failover->lack,
                                                      .no_majority_us = failover->no_majority_us,
                                                      .absence = failover->absence},
                                            .begin = failover->begin,

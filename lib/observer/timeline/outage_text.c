@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "timeline/elections.h"
 #include "timeline/failovers.h"
+#include "view/needs.h"
 
 enum { NAMES_TEXT = 80 };
 
@@ -102,7 +103,8 @@ static const char *describe_loss(const struct raft_outage_cause *cause)
                                          [RAFT_FAILOVER_NO_QUORUM] = "lost its quorum",
                                          [RAFT_FAILOVER_DISK] = "had a stalled disk",
                                          [RAFT_FAILOVER_TRANSFER] = "began a transfer",
-                                         [RAFT_FAILOVER_SUSPEND] = "was suspended"};
+                                         [RAFT_FAILOVER_SUSPEND] = "was suspended",
+                                         [RAFT_FAILOVER_NEEDED] = "lacked a cluster that it needs"};
     if (cause->loss == RAFT_FAILOVER_DOWN && cause->was_killed) {
         return "was killed";
     }
@@ -132,6 +134,8 @@ void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT
         raft_text_format(text, RAFT_OUTAGE_TEXT, "timers expired while the machine was suspended");
     } else if (!cause->is_stall && cause->loss == RAFT_FAILOVER_RESTORE) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "the cluster was stopped for a restore");
+    } else if (cause->lack.kind != RAFT_SHM_LACKS_NOTHING) {
+        raft_view_describe_lack(&cause->lack, cause->leader, true, text, RAFT_OUTAGE_TEXT);
     } else if (cause->callback.node != 0) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "the %s callback blocked n%u for %llu ms",
                          cause->callback.name, cause->callback.node,

@@ -257,9 +257,20 @@ struct raft_run_figures raft_run_meter_read(const struct raft_run_meter *meter,
                       raft_outage_find_present(&list) != nullptr ||
                       raft_outages_has_open_wait(&meter->timeline.outages)};
 
+    const struct raft_overlaps *overlaps = &meter->timeline.overlaps;
+    figures.overlap =
+        raft_overlaps_measure(overlaps, meter->from.cluster_us, find_now(meter, view));
+    figures.has_open_overlap = raft_overlaps_are_open(overlaps);
+    figures.is_growing |= figures.has_open_overlap;
+
+    /* The leader of an application keeps its role until its lease ends. */
+    figures.awaits_successor |=
+        succession->is_out && succession->interruption.lack.kind >= RAFT_SHM_LACKS_LINK;
+
     enum raft_blind_spot blindness = find_blindness(meter, view);
     if (blindness != RAFT_BLIND_NONE) {
         allow_for(&figures.failovers, blindness, UINT64_MAX);
+        allow_for(&figures.overlap, blindness, UINT64_MAX);
     }
 
     /* Clients see the outages of a server whose roles are unknown. */

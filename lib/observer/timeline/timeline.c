@@ -25,6 +25,10 @@ static enum raft_timeline_state show_state(const struct raft_reading_state *stat
         return state->process == RAFT_SHM_PROCESS_DOWN ? RAFT_TIMELINE_DOWN : RAFT_TIMELINE_PAUSED;
     }
 
+    if (state->needs_no_votes && !state->is_unsure) {
+        return RAFT_TIMELINE_LEADER;
+    }
+
     if (state->role == RAFT_READING_LEADER && !raft_reading_leads(state)) {
         return state->is_unsure ? RAFT_TIMELINE_UNKNOWN : RAFT_TIMELINE_STALE;
     }
@@ -274,6 +278,10 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         update_election(timeline, event, timeline->end);
     }
 
+    if (reading->lacks_votes) {
+        raft_overlaps_event(&timeline->overlaps, reading, event, timeline->end);
+    }
+
     /* A connected cluster has no list of failovers or outages. */
     if (reading->is_connected) {
         return;
@@ -297,6 +305,7 @@ void raft_timeline_gap(struct raft_timeline *timeline, uint64_t time)
     raft_outages_gap(&timeline->outages, &timeline->failovers.succession, &timeline->reading);
     raft_reading_gap(&timeline->reading);
     raft_succession_gap(&timeline->failovers.succession);
+    raft_overlaps_gap(&timeline->overlaps);
 
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         struct raft_timeline_node *node = &timeline->nodes[i];

@@ -12,6 +12,7 @@
 #include "archive/archive.h"
 #include "timeline/failovers.h"
 #include "timeline/outage_text.h"
+#include "timeline/overlaps.h"
 
 /* Each state with its name, and the plain role for readers that need no detail. The states are in
  * the order of importance: of several states in one time, the one latest in this list is shown. */
@@ -87,6 +88,7 @@ struct raft_timeline {
     struct raft_timeline_node nodes[RAFT_NODES_MAX]; /* ascending by id */
     struct raft_failovers failovers;
     struct raft_outages outages;
+    struct raft_overlaps overlaps; /* of an application */
 };
 
 /* Returns the time of the next event: that of the last one, if it seems to be earlier. A process

@@ -155,6 +155,7 @@ struct raft_timeline_span raft_timeline_summarize(const struct raft_timeline_nod
 
 void raft_timeline_free(struct raft_timeline *timeline)
 {
+    raft_overlaps_free(&timeline->overlaps);
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         free(timeline->nodes[i].spans);
     }

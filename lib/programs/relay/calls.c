@@ -24,6 +24,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "relay/door.h"
 #include "relay/internal.h"
 
@@ -413,6 +414,29 @@ static bool find_local_target(struct raft_relay_call *call)
     return raft_relay_is_local(&call->port);
 }
 
+/* Passes a TCP connection with another cluster to the outer relay. False: the call is none. */
+static bool make_outer_call(struct raft_relay_call *call, int64_t *result)
+{
+    struct raft_relay *outer = raft_relay_find_outer(call->relay, &call->port);
+    if (outer == nullptr) {
+        return false;
+    }
+
+    if (call->port.protocol != RAFT_SHM_TCP) {
+        raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
+                          "faults miss its traffic to port %u of another cluster, which is not TCP",
+                          call->port.port);
+        return false;
+    }
+
+    struct raft_relay_call passed = *call;
+    passed.relay = outer;
+    raft_relay_read_faults(outer);
+    *result = connect_tcp(&passed, raft_relay_find_planned(outer, &call->port));
+    raft_relay_poll_at(outer, raft_clock_ns());
+    return true;
+}
+
 static int64_t make_socket_call(struct raft_relay_call *call)
 {
     long number = call->made.number;
@@ -443,6 +467,12 @@ static int64_t make_socket_call(struct raft_relay_call *call)
     }
 
     bool is_local = has_address && find_local_target(call);
+    bool may_be_outer = is_local && (number == SYS_connect || protocol == IPPROTO_UDP);
+    int64_t result = 0;
+    if (may_be_outer && make_outer_call(call, &result)) {
+        return result;
+    }
+
     if (number == SYS_connect) {
         return is_local ? make_connect(call) : RAFT_SOCKETS_PASS;
     }

@@ -140,6 +140,8 @@ struct raft_relay {
     int epoll;
     int listeners[2]; /* for the program's connections: [0] IPv6, [1] IPv4; -1 = not open yet */
     struct raft_relay_watch calls, timer, acceptor;
+    struct raft_relay *outer;                   /* owned; nullptr = none */
+    struct raft_relay_watch outer_ready;        /* its epoll set */
     struct raft_relay_watch resumed;            /* a signalfd for SIGCONT; -1 in a client */
     struct raft_relay_watch to[RAFT_NODES_MAX]; /* sockets to other relays, by slot */
     int copies[RAFT_NODES_MAX];                 /* the same for copies.c; -1 = not open */
@@ -168,6 +170,10 @@ void raft_relay_watch(const struct raft_relay *relay, struct raft_relay_watch *w
 void raft_relay_unwatch(const struct raft_relay *relay, struct raft_relay_watch *watch);
 void raft_relay_report(struct raft_relay *relay, enum raft_relay_report kind, const char *format,
                        ...) __attribute__((format(printf, 3, 4)));
+/* Returns the outer relay if a node of another cluster has this local port; else nullptr. */
+struct raft_relay *raft_relay_find_outer(struct raft_relay *relay,
+                                         const struct raft_shm_port *port);
+
 /* Reads the time and the faults again. After `heal --reset` it sets is_reset in connections. */
 void raft_relay_read_faults(struct raft_relay *relay);
 /* Does that, and returns whether the link between two slots is cut. */
@@ -226,6 +232,10 @@ void raft_relay_note_unanswered(const struct raft_relay *relay,
 /* Finds the node of a local port, and the address that it really has. */
 struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
                                                const struct raft_shm_port *port);
+/* The same among options.planned, for any protocol. */
+struct raft_relay_target raft_relay_find_planned(const struct raft_relay *relay,
+                                                 const struct raft_shm_port *port);
+
 /* The same among the nodes that are down too. */
 struct raft_relay_target raft_relay_find_former(const struct raft_relay *relay,
                                                 const struct raft_shm_port *port);

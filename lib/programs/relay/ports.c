@@ -254,11 +254,25 @@ static struct raft_relay_target find_http(const struct raft_relay *relay,
     return (struct raft_relay_target){.port = *port};
 }
 
-/* A connect() that is left to the kernel could reach a server that opens the port just then. */
-static struct raft_relay_target find_planned(const struct raft_relay *relay,
-                                             const struct raft_shm_port *port)
+uint32_t raft_relay_plan(struct raft_relay_destination *list, raft_id node, uint32_t slot,
+                         const char *host, const uint16_t *ports, size_t ports_count)
 {
-    for (uint32_t i = 0; port->protocol == RAFT_SHM_TCP && i < relay->options.planned_count; i++) {
+    uint32_t count = 0;
+    for (size_t i = 0; i < ports_count; i++) {
+        if (ports[i] != 0) {
+            list[count++] = (struct raft_relay_destination){
+                .node = node, .slot = slot, .host = host, .port = ports[i]};
+        }
+    }
+
+    return count;
+}
+
+/* A connect() that is left to the kernel could reach a server that opens the port just then. */
+struct raft_relay_target raft_relay_find_planned(const struct raft_relay *relay,
+                                                 const struct raft_shm_port *port)
+{
+    for (uint32_t i = 0; i < relay->options.planned_count; i++) {
         const struct raft_relay_destination *planned = &relay->options.planned[i];
         if (planned->port == port->port && listens_at(planned->host, port)) {
             return (struct raft_relay_target){*port, planned->node, planned->slot};
@@ -275,7 +289,10 @@ struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
         return target;
     }
 
-    target = find_planned(relay, port);
+    if (port->protocol == RAFT_SHM_TCP) {
+        target = raft_relay_find_planned(relay, port);
+    }
+
     return target.node != 0 ? target : find_http(relay, port);
 }
 

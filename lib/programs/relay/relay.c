@@ -39,6 +39,33 @@ static void on_resumed(struct raft_relay *relay, struct raft_relay_watch *watch,
     relay->was_paused |= read(watch->fd, &signal, sizeof signal) > 0;
 }
 
+static void on_outer(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+{
+    (void)watch;
+    (void)events;
+    relay->outer->was_paused |= relay->was_paused;
+    (void)raft_relay_poll(relay->outer); /* It has no calls and no caller of its own. */
+}
+
+struct raft_relay *raft_relay_find_outer(struct raft_relay *relay, const struct raft_shm_port *port)
+{
+    if (relay->options.open_outer == nullptr || raft_relay_find_owner(relay, port).node != 0) {
+        return nullptr;
+    }
+
+    if (relay->outer == nullptr) {
+        relay->outer = relay->options.open_outer();
+        if (relay->outer == nullptr) {
+            return nullptr;
+        }
+
+        relay->outer_ready = (struct raft_relay_watch){on_outer, raft_relay_fd(relay->outer)};
+        raft_relay_watch(relay, &relay->outer_ready, EPOLLIN);
+    }
+
+    return raft_relay_find_planned(relay->outer, port).node != 0 ? relay->outer : nullptr;
+}
+
 enum raft_error raft_relay_open(const struct raft_relay_options *options, int calls,
                                 struct raft_relay **opened)
 {
@@ -90,12 +117,8 @@ void raft_relay_set_gate(struct raft_relay *relay, struct raft_gate *gate)
     }
 }
 
-void raft_relay_close(struct raft_relay **closed)
+static void close_relay(struct raft_relay *relay)
 {
-    struct raft_relay *relay = *closed;
-    if (relay == nullptr) {
-        return;
-    }
 
     ASSERT(relay->gate == nullptr);
     raft_relay_pause(relay);
@@ -121,6 +144,20 @@ void raft_relay_close(struct raft_relay **closed)
     }
 
     free(relay);
+}
+
+void raft_relay_close(struct raft_relay **closed)
+{
+    struct raft_relay *relay = *closed;
+    if (relay == nullptr) {
+        return;
+    }
+
+    if (relay->outer != nullptr) {
+        close_relay(relay->outer);
+    }
+
+    close_relay(relay);
     *closed = nullptr;
 }
 

@@ -21,6 +21,10 @@
  * calls.c makes the calls, ports.c knows the owners, dial.c opens connections, streams.c carries
  * flows, datagrams.c and arrivals.c datagrams, and peers.c has the sockets between the relays.
  * missed.c and overlaps.c find what cannot be cut.
+ *
+ * A node of an application, or of a cluster that it needs, is a client of the other cluster's
+ * nodes. A process has only one source of socket calls, so its relay passes those calls to an
+ * "outer" relay of a client, and polls that too.
  */
 #ifndef RAFT_RELAY_RELAY_H
 #define RAFT_RELAY_RELAY_H
@@ -69,6 +73,10 @@ struct raft_relay_destination {
     bool accepts_any_user; /* the node would also serve another user who connected directly */
 };
 
+/* Writes a destination for each of a node's ports that is not 0. Returns how many. */
+uint32_t raft_relay_plan(struct raft_relay_destination *list, raft_id node, uint32_t slot,
+                         const char *host, const uint16_t *ports, size_t ports_count);
+
 struct raft_relay_options {
     bool is_client;
     bool drops_packets; /* of a client, in a cut */
@@ -95,6 +103,10 @@ struct raft_relay_options {
     /* Is called once, when the first TCP bytes pass on which a loss would have no effect. May be
      * nullptr. */
     void (*carries_stream)(void);
+    /* Opens the outer relay, whose `planned` has the ports of the other clusters. It is called for
+     * ports that no node has, until it returns one. May be nullptr. */
+    struct raft_relay *(*open_outer)(void);
+
     /* The program has got an input through the closed gate. It may call raft_relay_poll(). */
     void (*stepped)(void);
 };

@@ -58,6 +58,12 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   if is_whole; then assert_line 2; fi
 }
 
+@test "page: raftctl-applications(7)" {
+  require_pidfd_getfd
+  run_page raftctl-applications.7
+  assert_line --partial "was cut off from etcd"
+}
+
 @test "page: raftctl-chaos(7)" {
   require_pidfd_getfd
   local LUCKY='^ +[0-9.]+ s  ' LONG='^ok |^PASSED'

@@ -96,6 +96,12 @@ struct call {
     bool colour;       /* on stdout */
     bool starts_test;  /* `test` runs this `up`, so the messages speak of `test` */
     bool is_rehearsal; /* then `view` has the stored nodes, as if all ran, and `paths` is empty */
+
+    /* For a command on nodes such as etcd/n1, `paths` is that of the needed cluster. */
+    const char *need;  /* "etcd"; nullptr = the command is not redirected */
+    uint64_t need_seq; /* of the command's event in the application, which it prints as its own */
+    bool has_more_targets; /* in another cluster, where --wait applies instead */
+    bool is_part;          /* of a command that prints the result itself */
     struct raft_paths paths;
     struct raft_shm *shm;
     struct raft_view *view;   /* of call_open or call_refresh */

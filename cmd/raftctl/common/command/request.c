@@ -285,6 +285,11 @@ static void add_details(struct raft_json *json, const struct raft_json *answer)
 
 void print_seq(const struct call *call, const char *what, uint64_t seq)
 {
+    seq = call->need_seq != 0 ? call->need_seq : seq;
+    if (call->need != nullptr && !call->json && !call->quiet) {
+        printf("%s: ", call->need);
+    }
+
     if (!call->json) {
         printf("%s%s%llu\n", call->quiet ? "" : what, call->quiet ? "" : "  seq ",
                (unsigned long long)seq);
@@ -295,7 +300,12 @@ void print_seq(const struct call *call, const char *what, uint64_t seq)
 void print_change(const struct call *call, const struct raft_json *answer,
                   const struct raft_target *target, const char *format, ...)
 {
-    int64_t seq = raft_json_integer(answer, "seq", 0);
+    if (call->is_part) {
+        return;
+    }
+
+    int64_t seq =
+        call->need_seq != 0 ? (int64_t)call->need_seq : raft_json_integer(answer, "seq", 0);
     char what[640];
     va_list arguments;
     va_start(arguments, format);

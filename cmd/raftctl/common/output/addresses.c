@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses the format of the nodes' client addresses, and prints them. */
 #include "output/addresses.h"
+#include "base/assert.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -45,7 +46,6 @@ void addresses_prepare(const struct call *call, struct addresses *addresses)
                  raft_recipe_read(spec, "recipe", &addresses->recipe, message, sizeof message),
                  message);
 
-    addresses->format = options_text(&call->options, "format", nullptr);
     if (addresses->format == nullptr) {
         addresses->format = find_client_format(call, &addresses->recipe, spec);
     }
@@ -81,12 +81,34 @@ char *addresses_fill(const struct call *call, const struct addresses *addresses,
     return raft_recipe_text(&words, format);
 }
 
-void addresses_print(const struct call *call, const struct addresses *addresses)
+static void print_to(FILE *out, const struct call *call, const struct addresses *addresses)
 {
     const struct raft_target *nodes = &addresses->nodes;
     for (uint32_t i = 0; i < nodes->count; i++) {
         char *text = addresses_fill(call, addresses, i, addresses->format);
-        printf("%s%c", text, i + 1 < nodes->count ? ',' : '\n');
+        fprintf(out, "%s%c", text, i + 1 < nodes->count ? ',' : '\n');
         free(text);
     }
+}
+
+bool addresses_write(const struct call *call, const struct addresses *addresses, char *text,
+                     size_t bytes)
+{
+    char *line = nullptr;
+    size_t length = 0;
+    FILE *out = open_memstream(&line, &length);
+    ASSERT(out != nullptr);
+
+    print_to(out, call, addresses);
+    bool is_written = fclose(out) == 0;
+    ASSERT(is_written);
+
+    raft_text_format(text, bytes, "%.*s", (int)strcspn(line, "\n"), line);
+    free(line);
+    return length <= bytes;
+}
+
+void addresses_print(const struct call *call, const struct addresses *addresses)
+{
+    print_to(stdout, call, addresses);
 }

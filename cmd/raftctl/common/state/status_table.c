@@ -5,6 +5,8 @@
  */
 #include "state/status_table.h"
 
+#include <string.h>
+
 #include "output/print.h"
 #include "view/fields.h"
 
@@ -83,6 +85,12 @@ static void print_headline(const struct call *call, bool is_unsafe)
         printf("no leader, ");
     }
 
+    if (!raft_view_has_votes(view)) {
+        printf("%u/%u up%s\n", view->up, view->nodes_count,
+               view->supervised ? "" : ", no supervisor");
+        return;
+    }
+
     char term[RAFT_FIELD_NUMBER_BYTES];
     char commit[RAFT_FIELD_NUMBER_BYTES];
     char quorum[RAFT_FIELD_NUMBER_BYTES] = "-";
@@ -95,8 +103,26 @@ static void print_headline(const struct call *call, bool is_unsafe)
            view->joint ? " of both halves (joint)" : "", view->supervised ? "" : ", no supervisor");
 }
 
+/* The nodes of an application have none of Raft's state. */
+static bool is_of_raft(const struct raft_field *field)
+{
+    static const char *const names[] = {"substate", "term", "vote",      "commit", "applied",
+                                        "lag",      "log",  "heartbeat", "digest", "member"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (field == raft_field_find(names[i], strlen(names[i]))) {
+            return true;
+        }
+    }
+
+    return false;
+}
+
 static bool is_shown(const struct raft_field *field, const struct raft_view *view, bool is_wide)
 {
+    if (!raft_view_has_votes(view) && is_of_raft(field)) {
+        return false;
+    }
+
     bool is_tcp = view->cluster.transport == RAFT_TRANSPORT_TCP;
     bool has_name = false;
     bool has_frozen = false;

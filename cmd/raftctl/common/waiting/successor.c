@@ -144,11 +144,36 @@ static bool was_leader_signalled(const struct watch *watch)
     return is_found;
 }
 
+/* A node of an application may lead unless it lacks a majority of a cluster that it needs. */
+static bool may_lead_application(const struct raft_view *view)
+{
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        if (view->faults.list[i].until != 0) {
+            return true;
+        }
+    }
+
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool may_run =
+            node->process != RAFT_SHM_PROCESS_DOWN && node->process != RAFT_SHM_PROCESS_PAUSED;
+        if (may_run && !raft_view_is_cut_off(view, node->id)) {
+            return true;
+        }
+    }
+
+    return false;
+}
+
 /* Could a node be elected once the nodes that start by themselves are up, and the faults with a
  * time limit have ended? */
 static bool may_elect(const struct watch *watch)
 {
     const struct raft_view *view = watch->call->view;
+    if (!raft_view_has_votes(view)) {
+        return may_lead_application(view);
+    }
+
     struct raft_reach reach;
     raft_view_reach(view, &reach);
     raft_view_cuts(view, UINT64_MAX, &reach.cuts);
@@ -187,7 +212,8 @@ static void print_leader(const struct call *call, struct raft_leadership leader,
                          const char *ending)
 {
     if (!call->json && !call->quiet) { /* The precision 0 prints nothing for the unknown term 0. */
-        printf("n%u %s%s%.0" PRIu64 "%s\n", leader.id, verb, leader.term != 0 ? " term " : "",
+        printf("%s%sn%u %s%s%.0" PRIu64 "%s\n", call->need != nullptr ? call->need : "",
+               call->need != nullptr ? "/" : "", leader.id, verb, leader.term != 0 ? " term " : "",
                leader.term, ending);
     }
 }
@@ -252,7 +278,10 @@ static bool print_outcome(const struct watch *watch)
         return false;
     }
 
-    const char *why = watch->target != nullptr ? ": it was not hit" : ": it reaches a majority";
+    const char *reach = raft_view_has_votes(watch->call->view)
+                            ? ": it reaches a majority"
+                            : ": it reaches the clusters that it needs";
+    const char *why = watch->target != nullptr ? ": it was not hit" : reach;
     print_leader(watch->call, *leader, "still leads", why);
     return true;
 }
@@ -272,7 +301,9 @@ static int decide(struct watch *watch)
     if (!may_elect(watch)) {
         /* The view keeps the old leader for a timeout, which would hide the cause. */
         call->view->leader = 0;
-        (void)complain(call, EXIT_NO_LEADER, "no leader can be elected");
+        (void)complain(call, EXIT_NO_LEADER,
+                       raft_view_has_votes(call->view) ? "no leader can be elected"
+                                                       : "no node can take over");
         explain_cause(call);
         return EXIT_NO_LEADER;
     }
@@ -295,6 +326,10 @@ static int decide(struct watch *watch)
 
 int successor_wait(struct call *call, const struct raft_target *target)
 {
+    if (call->has_more_targets) {
+        return EXIT_DONE;
+    }
+
     struct watch *watch = raft_calloc(1, sizeof *watch);
     watch->call = call;
     watch->target = target;

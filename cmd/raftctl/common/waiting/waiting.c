@@ -587,7 +587,9 @@ static int check_cluster(struct wait_run *run, bool holds)
         /* A built-in node that still reads its log may have other voters, as after --recover. */
         bool knows_voters = !raft_view_can(view, RAFT_CAN_REPORT) || have_all_started(view);
         if (knows_voters && lost_quorum(run)) {
-            return complain(run->call, EXIT_FALSE, "fewer than a majority of the nodes are up");
+            return complain(run->call, EXIT_FALSE,
+                            raft_view_has_votes(view) ? "fewer than a majority of the nodes are up"
+                                                      : "no node is up");
         }
 
         if (run->hides_leader && !holds) {

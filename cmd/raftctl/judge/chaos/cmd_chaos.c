@@ -31,6 +31,7 @@
 #include "chaos/final/steps.h"
 #include "chaos/judge.h"
 #include "chaos/leader.h"
+#include "chaos/needed.h"
 #include "chaos/own_faults.h"
 #include "chaos/planned/rows.h"
 #include "chaos/planned/table.h"
@@ -171,8 +172,8 @@ static int test_stored_data(struct chaos *chaos)
      * synced. */
     enum raft_fault_kind cut =
         (chaos->plan.disks & RAFT_FAULT_BIT(POWER)) != 0 ? RAFT_FAULT_POWER : RAFT_FAULT_TORN;
-    chaos->next =
-        (struct chaos_fault){.kind = cuts_power ? cut : RAFT_FAULT_CRASH, .nodes = UINT64_MAX};
+    chaos->next = (struct chaos_fault){
+        .kind = cuts_power ? cut : RAFT_FAULT_CRASH, .nodes = UINT64_MAX, .needed = UINT64_MAX};
     code = chaos_make_next(chaos);
     if (code != EXIT_DONE) {
         return code;
@@ -556,6 +557,10 @@ static void refuse_unfit_cluster(const struct chaos *chaos)
     if (call->view->frozen) {
         fatal(call, EXIT_REFUSED, "the cluster is frozen (resume it with raftctl thaw)");
     }
+    if (chaos->plays_only_situations && !raft_view_has_votes(call->view)) {
+        fatal(call, EXIT_REFUSED,
+              "--situations: these test Raft, and the nodes of an application do not vote");
+    }
     if (chaos->before.nodes.count == 0) {
         fatal(call, EXIT_FALSE, "no node is up (start the nodes with raftctl start all)");
     }
@@ -681,9 +686,10 @@ static int play(struct chaos *chaos, uint64_t for_ms)
         return chaos_situations_play(chaos, UINT64_MAX);
     }
 
-    /* The situations would only test our own Raft, unless a service answers the requests. */
+    /* The situations would only test our own Raft, unless a service answers the requests. An
+     * application has no Raft. */
     bool has_service = chaos->recipe != nullptr && chaos_has_data(chaos->recipe);
-    if (chaos_is_native(chaos) && !has_service) {
+    if ((chaos_is_native(chaos) && !has_service) || chaos->needed != nullptr) {
         return run_faults(chaos, for_ms);
     }
 
@@ -751,6 +757,9 @@ static int run_part(struct call *call, struct chaos_parts *parts)
     chaos.listener = parts->listener;
 
     chaos.kind = raft_view_kind(call->view);
+    if (!raft_view_has_votes(call->view)) {
+        chaos.lacks_files = false; /* An application may keep all its data elsewhere. */
+    }
     chaos_choose(&chaos);
     chaos_disks_choose(&chaos, &list);
     choose_clocks(&chaos, &list);
@@ -758,6 +767,7 @@ static int run_part(struct call *call, struct chaos_parts *parts)
 
     record_state_before(&chaos);
     refuse_unfit_cluster(&chaos);
+    chaos_needed_begin(&chaos);
     chaos_refuse_absent_peers(call);
     (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
 
@@ -791,6 +801,7 @@ static int run_part(struct call *call, struct chaos_parts *parts)
     chaos_clients_stop(&chaos.clients);
     raft_view_checks_keep(&chaos.checks, call->shm);
     raft_view_checks_finish(&chaos.checks);
+    chaos_needed_end(&chaos);
     script_child_close(&chaos.child);
     close(chaos.guard_file);
     free(chaos.recipe);

@@ -324,7 +324,8 @@ static void report_missed_traffic(const struct chaos *chaos, struct raft_json *n
 
 static void print_checks(const struct chaos *chaos)
 {
-    if (chaos->call->verbose || check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN) {
+    if ((chaos->call->verbose && chaos->needed == nullptr) ||
+        check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN) {
         check_print(chaos->call, &chaos->checks);
     }
 

@@ -20,6 +20,7 @@
 #include "chaos/causes.h"
 #include "chaos/clients/lost_writes.h"
 #include "chaos/events.h"
+#include "chaos/needed.h"
 #include "chaos/own_faults.h"
 #include "chaos/setup.h"
 #include "children/exit_watcher.h"
@@ -397,6 +398,14 @@ static void update_clients_and_judge(struct chaos *chaos)
 void chaos_accuse(struct chaos *chaos, const char *text, const char *words, const char *causes,
                   uint64_t ms)
 {
+    if (chaos->needed != nullptr) {
+        causes = "two nodes have served at the same time (raftctl timeline lists the overlaps)\n"
+                 "the application acknowledges a write before the next leader has it, as with "
+                 "asynchronous replication\n"
+                 "a recipe rule (ok, value, missing, refused) matches a response that means "
+                 "something else";
+    }
+
     char all_causes[CHAOS_CAUSES_BYTES + 64] = "";
     if (chaos->call->view->edited) {
         raft_text_format(all_causes, sizeof all_causes, "a node was edited by hand\n%s", causes);
@@ -467,7 +476,8 @@ int chaos_watch(struct chaos *chaos)
     if (check_worst(&chaos->checks) != RAFT_LIVE_BROKEN) {
         admit_added(chaos);
         forget_removed(chaos);
-        int code = chaos_look_for_deaths(chaos);
+        int code = chaos_needed_watch(chaos);
+        code = code == EXIT_DONE ? chaos_look_for_deaths(chaos) : code;
         return code == EXIT_DONE ? chaos_look_for_freeze(chaos) : code;
     }
 

@@ -57,6 +57,7 @@ struct chaos {
     enum read_request request; /* the first one that has arrived */
     struct script_child child; /* runs the commands that make the faults */
     struct raft_view_checks checks;
+    struct chaos_needed *needed;   /* nullptr = the cluster is no application (needed.h) */
     struct chaos_clients *clients; /* nullptr = the cluster needs none */
     struct chaos_writes *writes;   /* nullptr = no keys are written only once */
     struct chaos_puts puts;

@@ -24,7 +24,8 @@ void chaos_suggest_sim(const struct chaos *chaos)
 {
     int code = chaos->verdict.code;
     bool is_accused = code == EXIT_VIOLATED || code == EXIT_NOT_LIVE || code == EXIT_NODE_DIED;
-    if (chaos->recipe == nullptr || !is_accused || !raft_guest_suits_recipe(&spec, chaos->recipe)) {
+    if (chaos->recipe == nullptr || !is_accused || chaos->needed != nullptr ||
+        !raft_guest_suits_recipe(&spec, chaos->recipe)) {
         return;
     }
 

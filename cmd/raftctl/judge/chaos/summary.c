@@ -41,7 +41,7 @@ static void print_unchecked(const struct chaos *chaos, const struct raft_json *n
     }
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        if (check != RAFT_LIVE_SELF &&
+        if (check != RAFT_LIVE_SELF && chaos->needed == nullptr &&
             check_result(&chaos->checks, check).state == RAFT_LIVE_UNCHECKED) {
             append(names, sizeof names, ", %s", raft_live_name(check));
         }
@@ -309,7 +309,7 @@ static void print_passed(const struct chaos *chaos)
     printf("\n");
     name_untried_situations(chaos);
 
-    if (chaos_is_safety_unknown(chaos)) {
+    if (chaos_is_safety_unknown(chaos) && chaos->needed == nullptr) {
         print_how_to_judge_safety(chaos->call->view);
     }
     if (lacks_requests(chaos)) {
@@ -426,7 +426,7 @@ static void print_doubts(const struct chaos *chaos)
 void chaos_print_verdict(const struct chaos *chaos, const struct raft_json *report)
 {
     const struct call *call = chaos->call;
-    if (call->verbose) {
+    if (call->verbose && chaos->needed == nullptr) {
         check_print_unchecked(&chaos->checks);
     }
     check_print_doubts(&chaos->checks);

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #include "chaos/events.h"
+#include "chaos/needed.h"
 #include "faults/clocks.h"
 #include "faults/disks.h"
 #include "shm/event_text.h"
@@ -231,7 +232,8 @@ bool chaos_user_faults_find(const struct chaos *chaos, enum chaos_fault_filter f
 {
     text[0] = 0;
     return find_node(chaos, text) || find_link(chaos, filter, text) || find_disk(chaos, text) ||
-           find_clock(chaos, text) || find_breakpoint(chaos, filter, text);
+           find_clock(chaos, text) || find_breakpoint(chaos, filter, text) ||
+           chaos_needed_find_user_fault(chaos, text);
 }
 
 /* Events do not have the quality of a link, so a fault that has ended is not known to be mild. */

@@ -184,7 +184,8 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
  * is not safe if a node restarts without its state. */
 static void choose_fault(struct experiment *run)
 {
-    if (run->subject.by.ends_process && !chaos_has_files(run->call, &run->before.nodes)) {
+    if (run->subject.by.ends_process && raft_view_has_votes(run->call->view) &&
+        !chaos_has_files(run->call, &run->before.nodes)) {
         failover_show_progress(run, "");
         call_warn(run->call, "%sthe nodes have stored nothing, so %s paused instead", run->label,
                   run->subject.by.is_line ? "they are" : "the leader is");
@@ -332,7 +333,8 @@ static bool lacks_majority(const struct experiment *run)
     raft_view_reach(view, &reach);
 
     /* Only a line can hit more than one node. A node that is restarted may still vote in time. */
-    if (!run->subject.by.is_line || raft_view_has_unknown_voters(view)) {
+    if (!run->subject.by.is_line || raft_view_has_unknown_voters(view) ||
+        !raft_view_has_votes(view)) {
         return false;
     }
 

@@ -41,6 +41,13 @@ static int check_cluster(const struct failover_subject *subject)
             "the recipe has no probe that identifies the leader; see raftctl help servers");
     }
 
+    if (!raft_view_has_votes(view)) {
+        return view->up > 1 ? EXIT_DONE
+                            : complain(call, EXIT_REFUSED,
+                                       "a failover needs two running nodes, and cluster %s has %u",
+                                       call->paths.name, view->up);
+    }
+
     if (view->voters < FAILOVER_VOTERS_MIN) {
         return complain(call, EXIT_REFUSED,
                         "a failover needs %d voters, and cluster %s has %u; create a larger one "

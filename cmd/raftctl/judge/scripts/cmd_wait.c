@@ -56,7 +56,7 @@ const struct command command_wait = {
                "             `state NODE=ROLE`, `substate NODE=NAME`\n"
                "  Cluster    `healthy`, `quorum`, `healed`, `frozen`, `break`, `break=b1`,\n"
                "             `version=3.5.30`\n"
-               "  History    `outage<2s`, `failovers=0`, `event REGEX`\n"
+               "  History    `outage<2s`, `failovers=0`, `overlap=0`, `event REGEX`\n"
                "\n"
                "`--hold` needs a unit, as in `--hold 5s` or `--hold 500ms`.\n"
                "\n"

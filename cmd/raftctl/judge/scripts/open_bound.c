@@ -56,6 +56,10 @@ static struct raft_outage_list list_outages(const struct open_bound *bound)
 static bool lacks_leader(const struct open_bound *bound)
 {
     const struct raft_view *view = bound->call->view;
+    if (!raft_view_has_votes(view)) {
+        return bound->condition->figures.awaits_successor;
+    }
+
     if (!raft_view_knows_voters(view)) {
         return false;
     }
@@ -144,10 +148,21 @@ static bool is_failover_open(const struct open_bound *bound)
     const struct raft_view *view = bound->call->view;
 
     /* Without the voters, it is not known whether a leader has lost its majority. */
-    if (!figures->awaits_successor || (view->leader != 0 && !raft_view_knows_voters(view))) {
+    bool lacks_voters = raft_view_has_votes(view) && !raft_view_knows_voters(view);
+    if (!figures->awaits_successor || (view->leader != 0 && lacks_voters)) {
         return false;
     }
     return is_broken_by(bound, RAFT_CONDITION_FAILOVERS, figures->failovers.least + 1);
+}
+
+/* A node that has lost its lease may keep its role when its successor begins. */
+static bool is_overlap_open(const struct open_bound *bound)
+{
+    const struct raft_run_figures *figures = &bound->condition->figures;
+    bool is_threatened = figures->awaits_successor && bound->call->view->leader != 0;
+
+    return (figures->has_open_overlap || is_threatened) &&
+           is_broken_by(bound, RAFT_CONDITION_OVERLAP, UINT64_MAX);
 }
 
 static bool may_settle(const struct open_bound *bound)
@@ -205,6 +220,10 @@ const char *open_bound_find(struct open_bound *bound)
     measure(bound);
     if (is_failover_open(bound)) {
         return "a failover is under way, and may yet break the bound";
+    }
+
+    if (is_overlap_open(bound)) {
+        return "a second node may be leading, and may yet break the bound";
     }
 
     if (!limits_outage(bound)) {

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "project/cluster_file.h"
+#include "project/needs.h"
 #include "simulate/sim_search.h"
 #include "spec/program.h"
 #include "spec/recipe.h"
@@ -60,6 +61,7 @@ static void read_file(struct up *up)
     up->path = cluster_file_like(call);
     bool is_stored = !options_given(&call->options, "like") && read_stored(up->path, &stored);
     up->file = is_stored ? &stored : cluster_file_read_like(call, up->path, true);
+    needs_refuse_application(call, &up->file->spec, "a simulation runs only one cluster");
 
     /* A stored description always lists its nodes, even if the user has only given their number. */
     if (options_given(&call->options, "nodes")) {

@@ -8,6 +8,7 @@
 #include "cluster/remove.h"
 #include "project/cluster_file.h"
 #include "project/clusters.h"
+#include "project/needs.h"
 #include "project/project.h"
 #include "spec/processes.h"
 #include "spec/running.h"
@@ -152,6 +153,27 @@ static int stop_cluster(struct call *call)
     return code;
 }
 
+/* An application may still talk to the clusters that it needs while it ends, so it goes first. */
+static int stop_with_needs(struct call *call)
+{
+    const struct needed_clusters needs = needs_list(call);
+    int code = stop_cluster(call);
+
+    for (uint32_t i = 0; i < needs.count; i++) {
+        struct call *needed = needs_call(call, &needs.list[i]);
+        needed->quiet = true;
+        needed->is_part = true;
+        int needed_code = stop_cluster(needed);
+        needs_close(&needed);
+
+        if (code == EXIT_DONE) {
+            code = needed_code;
+        }
+    }
+
+    return code;
+}
+
 /* Stops one cluster, and with --wipe deletes its data. No error is fatal, so --all can go on. */
 static int stop_and_wipe(struct call *call)
 {
@@ -160,7 +182,7 @@ static int stop_and_wipe(struct call *call)
 
     /* Leftovers are data without a cluster.json. There is no cluster to stop then. */
     if (code == EXIT_DONE && !(wipes && remove_has_leftovers(call))) {
-        code = stop_cluster(call);
+        code = stop_with_needs(call);
     }
 
     raft_shm_close(&call->shm);
@@ -195,7 +217,9 @@ static int down_all(struct call *call)
     for (uint32_t i = 0; i < clusters.count; i++) {
         struct call one;
         int one_code = clusters_call(call, clusters.names[i], &one);
-        if (one_code == EXIT_DONE) {
+
+        /* An application takes its needed clusters with it. */
+        if (one_code == EXIT_DONE && call_exists(&one) && needs_find_application(&one) == nullptr) {
             one_code = stop_and_wipe(&one);
         }
 
@@ -253,6 +277,7 @@ static int run_down(struct call *call)
         return down_all(call);
     }
 
+    needs_refuse_needed(call);
     if (wipes) {
         if (!call_exists(call) && !remove_has_leftovers(call)) {
             return call_open(call, true); /* complains that there is no such cluster */

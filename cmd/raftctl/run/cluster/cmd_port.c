@@ -107,6 +107,7 @@ static int run_port(struct call *call)
     must(call_spec(call, &addresses.spec));
     must(find_target(call, &addresses.spec, &addresses.nodes));
 
+    addresses.format = options_text(&call->options, "format", nullptr);
     addresses_prepare(call, &addresses);
     if (wants_variables) {
         print_variables(call, &addresses);

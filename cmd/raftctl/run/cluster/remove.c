@@ -11,6 +11,8 @@
 #include "base/file.h"
 #include "cluster/swap.h"
 #include "command/mistakes.h"
+#include "project/clusters.h"
+#include "project/needs.h"
 #include "spec/data_copy.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
@@ -197,7 +199,7 @@ int remove_check(const struct call *call)
                           call->paths.data, original);
 }
 
-int remove_cluster(const struct call *call)
+static int remove_one(const struct call *call)
 {
     char message[PATH_MAX + 64] = "";
     char spec[PATH_MAX];
@@ -235,4 +237,41 @@ int remove_cluster(const struct call *call)
     int data_code = remove_data(call);
     raft_file_close(&lock);
     return code == EXIT_DONE ? data_code : code;
+}
+
+/* Returns the exit code. */
+static int remove_needed(struct call *needed)
+{
+    int code = remove_check(needed);
+    if (code == EXIT_DONE) {
+        code = call_open(needed, true);
+    }
+    if (code == EXIT_DONE && view_runs(needed->view)) {
+        code = down_end_processes(needed, WIPE_GRACE_MS);
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    raft_shm_close(&needed->shm);
+    code = remove_one(needed);
+    if (code == EXIT_DONE) {
+        clusters_forget(needed);
+    }
+    return code;
+}
+
+int remove_cluster(const struct call *call)
+{
+    /* The needed clusters go first, because only the application says that they are its own. */
+    const struct needed_clusters needs = needs_list(call);
+    int code = remove_check(call);
+
+    for (uint32_t i = 0; i < needs.count && code == EXIT_DONE; i++) {
+        struct call *needed = needs_call(call, &needs.list[i]);
+        code = remove_needed(needed);
+        needs_close(&needed);
+    }
+
+    return code == EXIT_DONE ? remove_one(call) : code;
 }

@@ -17,6 +17,7 @@
 #include "explain/explain.h"
 #include "export/export.h"
 #include "project/cluster_file.h"
+#include "project/needs.h"
 
 static void check_export(struct call *call);
 static int run_export(struct call *call);
@@ -284,6 +285,7 @@ static void make_plan(struct export_plan *plan, const struct export_format *form
         read_cluster(plan);
     }
 
+    needs_refuse_application(plan->call, &plan->spec, "only built-in nodes can be exported");
     if (raft_spec_kind(&plan->spec) != RAFT_KIND_BUILT_IN) {
         fatal(plan->call, EXIT_USAGE, "cluster %s runs %s, but only built-in nodes can be exported",
               plan->spec.name, raft_kinds[raft_spec_kind(&plan->spec)].plural);

@@ -67,6 +67,7 @@ static void find_addresses(const struct call *call, struct addresses *addresses)
 
     must(call_spec(call, &addresses->spec));
     must(call_target(call, targets, &addresses->nodes));
+    addresses->format = options_text(&call->options, "format", nullptr);
     addresses_prepare(call, addresses);
 
     if (raft_recipe_count_ports(addresses->format) == 0) {

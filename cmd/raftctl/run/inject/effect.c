@@ -90,7 +90,8 @@ void effect_explain(const struct call *call, const struct raft_fault_line *line,
         explain_pair(call, line);
     }
 
-    if (line->kind == RAFT_FAULT_LINK && line->link.quality[RAFT_LINK_DELAY] != 0) {
+    if (line->kind == RAFT_FAULT_LINK && line->link.quality[RAFT_LINK_DELAY] != 0 &&
+        raft_view_has_votes(call->view)) {
         explain_delay(call, fault);
     }
 }

@@ -19,8 +19,10 @@
 #include "inject/effect.h"
 #include "inject/lost_faults.h"
 #include "process/sockets.h"
+#include "project/needs.h"
 #include "shm/clients.h"
 #include "spec/spec_faults.h"
+#include "supervisor/requests.h"
 #include "view/checks.h"
 #include "view/missed.h"
 #include "waiting/successor.h"
@@ -73,7 +75,51 @@ static bool find_slots(void *context, const char *text, uint64_t *slots)
     return true;
 }
 
-static struct raft_fault_site make_site(struct call *call)
+/* For the links of an application, "all" and "!n1" include the nodes of the needed clusters. */
+static bool find_linked_slots(void *context, const char *text, uint64_t *slots)
+{
+    const struct call *call = context;
+    char all[ARGUMENTS_TEXT] = "all";
+    raft_fault_clients_append(&call->view->needed, UINT64_MAX, ",", all, sizeof all);
+
+    char items[ARGUMENTS_TEXT];
+    char widened[ARGUMENTS_TEXT];
+    raft_text_format(items, sizeof items, "%s", text);
+    raft_text_format(widened, sizeof widened, "%s", text[0] == '!' ? all : "");
+    for (char *rest = items; rest != nullptr;) {
+        const char *item = strsep(&rest, ",");
+        raft_text_join(widened, sizeof widened, ",", "%s", strcmp(item, "all") == 0 ? all : item);
+    }
+
+    return find_slots(context, widened, slots);
+}
+
+/* The disks and clocks of needed nodes can have faults, although those of clients cannot. */
+static bool find_node_slots(void *context, const char *text, uint64_t *slots)
+{
+    const struct call *call = context;
+    char items[ARGUMENTS_TEXT];
+    char own[ARGUMENTS_TEXT] = "";
+    uint64_t needed = 0;
+
+    raft_text_format(items, sizeof items, "%s", text);
+    for (char *rest = items; rest != nullptr;) {
+        const char *item = strsep(&rest, ",");
+        uint64_t slot =
+            raft_fault_clients_find(&call->view->needed, item + (item[0] == '!' ? 1 : 0));
+        if (slot == 0) {
+            raft_text_join(own, sizeof own, ",", "%s", item);
+        }
+        needed = item[0] == '!' ? needed & ~slot : needed | slot;
+    }
+
+    *slots = 0;
+    bool is_found = own[0] == '\0' || find_slots(context, own, slots);
+    *slots |= needed;
+    return is_found;
+}
+
+static struct raft_fault_site make_site(struct call *call, enum raft_fault_kind kind)
 {
     const struct raft_view *view = call->view;
     struct raft_fault_site site = {raft_spec_fault_place(view->cluster.lacks), .find = find_slots,
@@ -81,6 +127,16 @@ static struct raft_fault_site make_site(struct call *call)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         site.ids[view->nodes[i].slot] = view->nodes[i].id;
     }
+
+    site.needed = view->needed.slots;
+    site.clients.slots |= site.needed;
+    if (site.needed != 0) {
+        memcpy(site.clients.names, view->needed.names,
+               sizeof site.clients.names); /* It has all names. */
+        site.find = raft_fault_row(kind)->scope == RAFT_FAULT_OF_LINKS ? find_linked_slots
+                                                                       : find_node_slots;
+    }
+
     return site;
 }
 
@@ -100,7 +156,7 @@ void fault_check(struct call *call)
         return;
     }
 
-    struct raft_fault_site site = make_site(call);
+    struct raft_fault_site site = make_site(call, line.kind);
     struct raft_fault fault;
     if (!raft_fault_line_make(&site, &line, &fault)) {
         fatal(call, EXIT_USAGE, "%s", site.why);
@@ -156,34 +212,11 @@ static void print_matrix(const struct raft_view *view, const struct raft_fault *
 static void add_fault(struct raft_json *request, const struct raft_view *view,
                       const struct raft_fault *fault)
 {
-    raft_json_add_string(request, "kind", fault->kind);
-    raft_json_add_string(request, "target", fault->target);
-    raft_json_add_string(request, "rule", fault->rule);
-
-    struct raft_json *rows = raft_json_add_array(request, "rows");
-    for (uint32_t s = 0; s <= RAFT_FAULT_LATER; s++) {
-        char hex[24];
-        snprintf(hex, sizeof hex, "%" PRIx64, fault->row[s]);
-        raft_json_add_string(rows, nullptr, hex);
-    }
+    raft_fault_add_json(fault, request);
 
     struct raft_json *members = raft_json_add_array(request, "members");
     for (uint32_t s = 0; s < RAFT_NODES_MAX; s++) {
         raft_json_add_integer(members, nullptr, view->faults.ids[s]);
-    }
-
-    if (raft_link_is_shaped(&fault->link)) {
-        struct raft_json *values = raft_json_add_object(request, "link");
-        for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
-            raft_json_add_integer(values, raft_link_quality_name((enum raft_link_quality)i),
-                                  fault->link.quality[i]);
-        }
-    }
-
-    if (raft_fault_kind_of(fault) == RAFT_FAULT_CLOCK) {
-        struct raft_json *values = raft_json_add_object(request, "clock");
-        raft_json_add_count(values, "rate_permille", fault->clock.rate_permille);
-        raft_json_add_integer(values, "offset_us", fault->clock.offset_us);
     }
 }
 
@@ -455,9 +488,51 @@ static void print_total(const struct call *call, const struct raft_fault *fault)
         on_any == on_all ? "" : "up to ", text, ids);
 }
 
+/* Returns the slots in the application's table of the nodes of one needed cluster. */
+static uint64_t find_slots_of(const struct raft_view *view, const struct needed_cluster *need)
+{
+    uint64_t slots = 0;
+    for (uint64_t left = view->needed.slots; left != 0; left &= left - 1) {
+        const char *name = view->needed.names[__builtin_ctzll(left)];
+        if (raft_text_starts_with(name, need->name) && name[strlen(need->name)] == '/') {
+            slots |= left & -left;
+        }
+    }
+
+    return slots;
+}
+
+/* Ends the program if the fault affects a needed cluster that cannot have it. With is_made, waits
+ * instead until the clocks of its nodes have changed. */
+static void visit_needed(const struct call *call, const struct raft_fault *fault,
+                         enum raft_fault_kind kind, bool is_made)
+{
+    if ((raft_fault_slots(fault) & call->view->needed.slots) == 0) {
+        return;
+    }
+
+    const struct needed_clusters needs = needs_list(call);
+    for (uint32_t i = 0; i < needs.count; i++) {
+        if ((raft_fault_slots(fault) & find_slots_of(call->view, &needs.list[i])) == 0) {
+            continue;
+        }
+
+        struct call *needed = needs_call(call, &needs.list[i]);
+        must(call_open(needed, false));
+        if (is_made) {
+            fault_await_clocks(needed, UINT64_MAX);
+        } else if (raft_fault_row(kind)->scope == RAFT_FAULT_OF_LINKS) {
+            check_links(needed);
+        } else {
+            fault_require(needed, kind);
+        }
+        needs_close(&needed);
+    }
+}
+
 int fault_make(struct call *call, const struct raft_fault_line *line)
 {
-    struct raft_fault_site site = make_site(call);
+    struct raft_fault_site site = make_site(call, line->kind);
     struct raft_fault fault;
     char text[RAFT_SIDES_TEXT];
     fault_require(call, line->kind);
@@ -473,13 +548,16 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
         return EXIT_DONE;
     }
 
+    visit_needed(call, &fault, line->kind, false);
+
     bool has_links = false;
     switch (raft_fault_row(line->kind)->scope) {
     case RAFT_FAULT_OF_LINKS:
         has_links = true;
 
         /* A client's own relay applies its faults, even where those of the servers cannot work. */
-        if (raft_fault_is_of_clients(&fault, site.ids)) {
+        if (raft_fault_is_of_clients(&fault, site.ids) &&
+            (raft_fault_slots(&fault) & site.needed) == 0) {
             check_clients(call, &fault);
         } else {
             check_links(call);
@@ -516,6 +594,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
 
     if (line->kind == RAFT_FAULT_CLOCK) {
         fault_await_clocks(call, raft_fault_slots(&fault));
+        visit_needed(call, &fault, line->kind, true);
     }
 
     raft_fault_describe(&fault, call->view->faults.ids, text, sizeof text);
@@ -543,7 +622,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
 
 void fault_add_links(struct call *call, const char *text, struct raft_fault *fault)
 {
-    struct raft_fault_site site = make_site(call);
+    struct raft_fault_site site = make_site(call, RAFT_FAULT_LINK);
     if (!raft_fault_line_links(&site, text, fault)) {
         fatal(call, EXIT_USAGE, "%s", site.why);
     }

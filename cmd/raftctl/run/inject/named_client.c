@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "command/mistakes.h"
 #include "command/test_warnings.h"
+#include "spec/needs.h"
 
 enum { TIMEOUT_MS = 30000 };
 
@@ -172,23 +173,26 @@ void named_client_refuse_unreached(const struct call *call)
 void named_client_plan_ports(const struct call *call)
 {
     static struct raft_spec spec;
+    static struct raft_needed_nodes needed;
     planned_count = 0;
     if (!raft_view_has_servers(call->view)) {
         return;
     }
 
     must(call_spec(call, &spec));
-    for (const struct raft_spec_node *node = spec.nodes; node < spec.nodes + spec.nodes_count;
-         node++) {
-        for (int i = 0; i < RAFT_SPEC_SERVER_PORTS; i++) {
-            if (node->server.ports[i] != 0) {
-                planned[planned_count++] =
-                    (struct raft_relay_destination){.node = node->id,
-                                                    .slot = node->slot,
-                                                    .host = node->server.host,
-                                                    .port = node->server.ports[i]};
-            }
-        }
+    for (uint32_t i = 0; i < spec.nodes_count; i++) {
+        planned_count += raft_relay_plan(planned + planned_count, spec.nodes[i].id,
+                                         spec.nodes[i].slot, spec.nodes[i].server.host,
+                                         spec.nodes[i].server.ports, RAFT_SPEC_SERVER_PORTS);
+    }
+
+    char message[PATH_MAX + 256];
+    must_succeed(call, raft_needs_list_nodes(&call->paths, &spec, &needed, message, sizeof message),
+                 message);
+    for (uint32_t i = 0; i < needed.count; i++) {
+        planned_count += raft_relay_plan(planned + planned_count, needed.list[i].id,
+                                         needed.list[i].slot, needed.list[i].server.host,
+                                         needed.list[i].server.ports, RAFT_SPEC_SERVER_PORTS);
     }
 }
 

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "base/words.h"
 #include "children/exit_watcher.h"
+#include "project/needs.h"
 
 enum { FIXED_WORDS = 3 }; /* raftctl -c NAME */
 enum { GUARD_FILE = 3 };  /* see raft_spawn_self.kept */
@@ -91,6 +92,34 @@ static int revive(struct call *call, struct script_child *child, const struct un
     return nodes != 0 ? undo_run_command(call, child, line) : EXIT_DONE;
 }
 
+/* Does the same for the needed nodes of an application. */
+static int revive_needed(struct call *call, struct script_child *child,
+                         const struct undo_baseline *before, enum raft_shm_process process,
+                         const char *verb)
+{
+    const struct needed_clusters needs =
+        before->needed != 0 ? needs_list(call) : (struct needed_clusters){};
+    char target[TARGET_BYTES] = "";
+
+    for (const struct needed_cluster *need = needs.list; need < needs.list + needs.count; need++) {
+        struct call *needed = needs_call(call, need);
+        uint32_t count = call_open(needed, false) == EXIT_DONE ? needed->view->nodes_count : 0;
+        for (uint32_t i = 0; i < count; i++) {
+            const struct raft_view_node *node = &needed->view->nodes[i];
+            uint32_t slot = needs_find_slot(call->view, need->name, node->id);
+            if (slot < RAFT_NODES_MAX && (before->needed >> slot & 1) != 0 &&
+                node->process == process) {
+                raft_text_join(target, sizeof target, ",", "%s/n%u", need->name, node->id);
+            }
+        }
+        needs_close(&needed);
+    }
+
+    char line[LINE_BYTES];
+    raft_text_format(line, sizeof line, "%s %s", verb, target);
+    return target[0] != '\0' ? undo_run_command(call, child, line) : EXIT_DONE;
+}
+
 static int thaw_nodes(struct call *call, struct script_child *child,
                       const struct undo_baseline *before)
 {
@@ -146,6 +175,16 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
     }
 
     int code = has_new_faults ? undo_run_command(call, child, line) : EXIT_DONE;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    code = revive_needed(call, child, before, RAFT_SHM_PROCESS_PAUSED, "resume");
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    code = revive_needed(call, child, before, RAFT_SHM_PROCESS_DOWN, "start");
     if (code != EXIT_DONE) {
         return code;
     }

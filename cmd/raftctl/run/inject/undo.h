@@ -16,6 +16,7 @@
 /* What a run has to undo. */
 struct undo_baseline {
     struct raft_target nodes;         /* that must run */
+    uint64_t needed;                  /* the slots of an application's needed nodes that must run */
     uint64_t fault;                   /* all faults from this id on are the run's; 0 = none is */
     uint64_t faults[RAFT_FAULTS_MAX]; /* the ids of its other faults; 0 = a free place */
     bool must_thaw;                   /* the run may have left one of these nodes frozen */

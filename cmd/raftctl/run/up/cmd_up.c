@@ -18,6 +18,7 @@
 #include "project/cluster_file.h"
 #include "project/clusters.h"
 #include "project/lab.h"
+#include "project/needs.h"
 #include "project/project.h"
 #include "project/subject.h"
 #include "spec/running.h"
@@ -324,8 +325,10 @@ static void say_logs_are_kept(const struct up *up)
 static int run_up(struct call *call)
 {
     struct up up = {.call = call, .lock = -1};
+    up_read_needed_by(&up);
     up_read_owner(&up);
     read_wanted(&up);
+    up_refuse_recipe(&up);
 
     bool is_fresh = options_given(&call->options, "fresh");
     if (!is_fresh) {
@@ -352,8 +355,11 @@ static int run_up(struct call *call)
     }
 
     lab_build(call);
-    uint64_t seq;
-    int code = up_start(&up, &seq);
+    uint64_t seq = 0;
+    int code = up_start_needs(&up);
+    if (code == EXIT_DONE) {
+        code = up_start(&up, &seq);
+    }
     up_mark_unstarted(&up, code);
 
     /* The cluster exists even if its start has failed, so it becomes the current one in both
@@ -582,6 +588,7 @@ static int print_result(struct call *call, uint64_t seq, bool was_running)
     bool opens_dashboard = is_foreground && !options_given(&call->options, "detach");
     if (!opens_dashboard) {
         status_print(call, nullptr, false, false);
+        needs_print_status(call, false);
     }
 
     if (!was_running) {

@@ -16,18 +16,19 @@
 /* One run of `up`. The other wanted settings are read from the options. */
 struct up {
     struct call *call;
-    uint64_t nodes;                        /* 0 = not given */
-    const char *path;                      /* of the cluster file */
-    const struct raft_spec_file *file;     /* its content; nullptr = none */
-    char program[RAFT_SPEC_PROGRAM_BYTES]; /* as in raft_spec; "" = none */
-    char folder[PATH_MAX];                 /* where the program runs; "" = not given */
-    struct raft_project_links links;       /* of --link */
-    char recipe[RAFT_SPEC_RECIPE_BYTES];   /* made of the options, as in raft_spec; "" = none */
-    char proto[PATH_MAX];                  /* of --proto, absolute; "" = not given */
-    struct raft_owner owner;               /* of --owner */
-    bool runs;                             /* the cluster ran when the command began */
-    bool is_restore;                       /* this command has stopped all nodes of that cluster */
-    bool is_unstarted;                     /* it is new, or its first `up` has failed */
+    uint64_t nodes;                            /* 0 = not given */
+    const char *path;                          /* of the cluster file */
+    const struct raft_spec_file *file;         /* its content; nullptr = none */
+    char program[RAFT_SPEC_PROGRAM_BYTES];     /* as in raft_spec; "" = none */
+    char folder[PATH_MAX];                     /* where the program runs; "" = not given */
+    struct raft_project_links links;           /* of --link */
+    char recipe[RAFT_SPEC_RECIPE_BYTES];       /* made of the options, as in raft_spec; "" = none */
+    char proto[PATH_MAX];                      /* of --proto, absolute; "" = not given */
+    struct raft_owner owner;                   /* of --owner */
+    char needed_by[RAFT_CLUSTER_NAME_MAX + 1]; /* the application that wants it; "" = none */
+    bool runs;                                 /* the cluster ran when the command began */
+    bool is_restore;                  /* this command has stopped all nodes of that cluster */
+    bool is_unstarted;                /* it is new, or its first `up` has failed */
     int lock;                         /* of the data folder, until the supervisor runs; -1 = none */
     struct raft_spec_sockets sockets; /* new ports of the nodes, until the supervisor has them */
     struct {
@@ -133,6 +134,23 @@ void up_lock_data(struct up *up);
 
 /* Removes directories that this command made and that are still empty. */
 void up_remove_empty(const struct call *call);
+
+/* Call it first. Sets up->needed_by if the `up` of an application has started this one. */
+void up_read_needed_by(struct up *up);
+
+/* Ends the program if the wanted cluster cannot run as this user, or is another one's to start. */
+void up_refuse_recipe(const struct up *up);
+
+/* Marks a new cluster as needed by up->needed_by. RAFT_INVALID: it cannot serve an application. */
+enum raft_error up_mark_needed(const struct up *up, struct raft_spec *spec, char *message,
+                               size_t message_bytes);
+
+/* Names the clusters that a new application needs. RAFT_INVALID: one of the names is taken. */
+enum raft_error up_name_needs(const struct up *up, struct raft_spec *spec, char *message,
+                              size_t message_bytes);
+
+/* Creates or starts those clusters, and stores their addresses. Returns an exit code. */
+int up_start_needs(struct up *up);
 
 /* Starts the supervisor, which gets the bound ports and starts all nodes, and opens its table. */
 void up_start_supervisor(struct up *up, bool is_frozen);

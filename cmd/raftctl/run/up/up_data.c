@@ -192,6 +192,12 @@ static enum raft_error make_files(struct up *up, char *message, size_t message_b
 
     struct raft_spec spec;
     enum raft_error error = make_spec(up, &spec, message, message_bytes);
+    if (error == RAFT_OK) {
+        error = up_mark_needed(up, &spec, message, message_bytes);
+    }
+    if (error == RAFT_OK) {
+        error = up_name_needs(up, &spec, message, message_bytes);
+    }
     if (error == RAFT_OK && has_start_states(up)) {
         error = raft_start_write(start, up->file->starts, spec.nodes_count, message, message_bytes);
     }

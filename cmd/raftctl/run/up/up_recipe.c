@@ -121,13 +121,27 @@ static bool keeps_files(const struct raft_recipe_pairs *wanted,
            memcmp(wanted->list, stored->list, stored->count * sizeof stored->list[0]) == 0;
 }
 
+static bool has_same_needs(const struct raft_recipe *a, const struct raft_recipe *b)
+{
+    bool is_same = a->needs_count == b->needs_count;
+    for (uint32_t i = 0; i < a->needs_count && is_same; i++) {
+        const struct raft_recipe_need *x = &a->needs[i];
+        const struct raft_recipe_need *y = &b->needs[i];
+        is_same = strcmp(x->name, y->name) == 0 && strcmp(x->like, y->like) == 0 &&
+                  strcmp(x->file, y->file) == 0 && x->nodes == y->nodes;
+    }
+
+    return is_same;
+}
+
 /* `a` is the new recipe, and `b` the stored one. */
 static bool starts_same_servers(const struct raft_recipe *a, const struct raft_recipe *b)
 {
     return strcmp(a->each, b->each) == 0 && strcmp(a->join, b->join) == 0 &&
            strcmp(a->helper, b->helper) == 0 && keeps_files(&a->files, &b->files) &&
            memcmp(a->base_ports, b->base_ports, sizeof a->base_ports) == 0 &&
-           a->is_etcd == b->is_etcd && a->has_udp == b->has_udp && has_same_setup(a, b);
+           a->is_etcd == b->is_etcd && a->has_udp == b->has_udp && has_same_needs(a, b) &&
+           has_same_setup(a, b);
 }
 
 void up_say_notices(const struct call *call)

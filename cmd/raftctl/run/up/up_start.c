@@ -222,7 +222,8 @@ static int wait_for_election(struct call *call, struct waiting *waiting)
     }
 
     bool is_timeout_short = call->view->cluster.election_timeout / 1000 < START_MS;
-    if (is_timeout_short || options_given(&call->options, "timeout")) {
+    if (is_timeout_short || !raft_view_has_votes(call->view) ||
+        options_given(&call->options, "timeout")) {
         return waiting_for(call, waiting, "leader");
     }
 
@@ -273,7 +274,8 @@ static void explain_timeout(const struct call *call)
         raft_note_probed_read(call->shm, view->nodes[0].slot, &note) && !note.is_set_up;
     bool probe_names_cause = view->nodes[0].cause.kind == RAFT_SHM_CAUSE_TOLD && !lacks_setup;
 
-    if (view->nodes_count == 1 && raft_view_has_servers(view) && !probe_names_cause) {
+    if (view->nodes_count == 1 && raft_view_has_servers(view) && raft_view_has_votes(view) &&
+        !probe_names_cause) {
         say(call, "some servers, such as NATS, need at least two nodes to elect a leader");
     }
 }

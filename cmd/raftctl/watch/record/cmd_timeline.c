@@ -8,10 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
+#include "base/duration.h"
 #include "command/command.h"
 #include "output/csv.h"
 #include "output/output_file.h"
 #include "output/print.h"
+#include "project/needs.h"
 #include "record/client_acts.h"
 #include "record/command_log.h"
 #include "record/incident_table.h"
@@ -59,12 +62,55 @@ struct surroundings {
     struct timeline_freezes freezes;
     struct command_log commands;
     struct client_acts acts;
+    struct needed_clusters clusters; /* of an application */
+    struct timeline_need *needs;     /* their runs */
 };
 
-static void print_json(const struct call *call, const struct raft_timeline *timeline,
-                       const struct surroundings *around)
+static void add_overlaps(const struct raft_timeline *timeline, struct raft_json *json)
 {
-    struct raft_json *json = new_object("raftctl.timeline/1", call->paths.name);
+    struct raft_json *rows = raft_json_add_array(json, "overlaps");
+
+    for (size_t i = 0; i < timeline->overlaps.count; i++) {
+        const struct raft_overlap *overlap = &timeline->overlaps.list[i];
+        if (overlap->begin.ns + raft_overlap_us(overlap) * 1000 < timeline->begin) {
+            continue;
+        }
+
+        struct raft_json *row = raft_json_add_object(rows, nullptr);
+        raft_json_add_bool(row, "proved", overlap->is_proved);
+        raft_json_add_id(row, "old_leader", 'n', overlap->ids[0]);
+        raft_json_add_id(row, "new_leader", 'n', overlap->ids[1]);
+        raft_json_add_number(row, "begin_ms",
+                             (double)(int64_t)(overlap->begin.ns - timeline->begin) / 1e6);
+        raft_json_add_number(row, "duration_ms", (double)raft_overlap_us(overlap) / 1000);
+    }
+}
+
+static void print_overlaps(const struct raft_timeline *timeline)
+{
+    for (size_t i = 0; i < timeline->overlaps.count; i++) {
+        const struct raft_overlap *overlap = &timeline->overlaps.list[i];
+        if (overlap->begin.ns + raft_overlap_us(overlap) * 1000 < timeline->begin) {
+            continue;
+        }
+
+        char at[48];
+        print_clock(overlap->begin.ns, at, sizeof at);
+        const struct raft_duration_text length =
+            raft_duration_show(raft_overlap_us(overlap), RAFT_DURATION_OUTAGE);
+        if (overlap->is_proved) {
+            printf("overlap at %s: n%u and n%u both led for at least %s\n", at, overlap->ids[0],
+                   overlap->ids[1], length.text);
+        } else {
+            printf("possible overlap at %s: for %s, one node led while another was not seen to "
+                   "follow\n",
+                   at, length.text);
+        }
+    }
+}
+
+static void add_nodes(const struct raft_timeline *timeline, struct raft_json *json)
+{
     char when[48];
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
 
@@ -92,6 +138,13 @@ static void print_json(const struct call *call, const struct raft_timeline *time
             raft_json_add_known(piece, "term", span->term != 0, (int64_t)span->term);
         }
     }
+}
+
+static void print_json(const struct call *call, const struct raft_timeline *timeline,
+                       const struct surroundings *around)
+{
+    struct raft_json *json = new_object("raftctl.timeline/1", call->paths.name);
+    add_nodes(timeline, json);
 
     if (raft_timeline_known(timeline) > timeline->begin) {
         call_warn(call,
@@ -103,6 +156,14 @@ static void print_json(const struct call *call, const struct raft_timeline *time
     raft_timeline_add_outages(timeline, &outages, json);
     command_log_add_json(&around->commands, timeline->begin, json);
     client_acts_add_json(&around->acts, timeline->begin, json);
+    if (timeline->reading.lacks_votes) {
+        add_overlaps(timeline, json);
+        struct raft_json *map = raft_json_add_object(json, "needs");
+        for (uint32_t i = 0; i < around->clusters.count; i++) {
+            add_nodes(&around->needs[i].timeline, raft_json_add_object(map, around->needs[i].name));
+        }
+    }
+
     print_object(json);
 }
 
@@ -130,6 +191,26 @@ static void read_run(struct call *call, struct raft_timeline *timeline, struct s
     }
 
     raft_archive_close(&archive);
+}
+
+/* Reads the runs of the clusters that an application needs, for the time of its own timeline. */
+static void read_needs(const struct call *call, const struct raft_timeline *own,
+                       struct surroundings *around)
+{
+    around->clusters = needs_list(call);
+    around->needs = raft_calloc(around->clusters.count + 1, sizeof *around->needs);
+
+    for (uint32_t i = 0; i < around->clusters.count; i++) {
+        struct timeline_need *need = &around->needs[i];
+        need->name = around->clusters.list[i].name;
+
+        struct call *needed = needs_call(call, &around->clusters.list[i]);
+        needs_read_timeline(needed, &need->timeline);
+        needs_close(&needed);
+
+        need->timeline.begin = own->begin;
+        need->timeline.end = own->end;
+    }
 }
 
 static void omit_forgotten(const struct call *call, struct raft_timeline *timeline)
@@ -225,15 +306,25 @@ static int run_timeline(struct call *call)
     }
 
     int code = report != nullptr ? write_outages(call, &timeline, report) : EXIT_DONE;
+    if (!call->json && timeline.nodes_count > 0) {
+        omit_forgotten(call, &timeline);
+    }
+
+    read_needs(call, &timeline, &around);
     if (call->json) {
         print_json(call, &timeline, &around);
     } else if (timeline.nodes_count > 0) {
-        omit_forgotten(call, &timeline);
-        timeline_print_strips(call, &timeline, &around.freezes);
+        timeline_print_strips(call, &timeline, &around.freezes, around.needs,
+                              around.clusters.count);
         command_log_print(call, &around.commands, timeline.begin);
         incident_table_print(call, &timeline);
+        print_overlaps(&timeline);
     }
 
+    for (uint32_t i = 0; i < around.clusters.count; i++) {
+        raft_timeline_free(&around.needs[i].timeline);
+    }
+    free(around.needs);
     command_log_free(&around.commands);
     free(around.acts.list);
     free(around.freezes.list);

@@ -7,6 +7,7 @@
 #include "record/timeline_text.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -224,21 +225,76 @@ static void print_clocks(const struct raft_timeline *timeline, int name_columns)
     printf("%*s%s%*s%s%*s%s\n", name_columns, "", clock[0], room, "", clock[1], room, "", clock[2]);
 }
 
-void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline,
-                           const struct timeline_freezes *freezes)
+/* Prints the strips of one cluster, with `prefix` before each name. Returns their states. */
+static uint32_t print_nodes(const struct call *call, const struct raft_timeline *timeline,
+                            const char *prefix, int name_columns)
 {
-    int name_columns = NAME_COLUMNS;
     uint32_t states = 0;
-
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
-        int columns = snprintf(nullptr, 0, "n%u ", timeline->nodes[i].id);
-        name_columns = MAX(name_columns, columns);
+        char name[32];
+        raft_text_format(name, sizeof name, "%s%sn%u", prefix, prefix[0] != '\0' ? "/" : "",
+                         timeline->nodes[i].id);
+        printf("%-*s", name_columns, name);
+        states |= print_strip(timeline, &timeline->nodes[i], call->colour);
+    }
+
+    return states;
+}
+
+static int measure_names(const struct raft_timeline *timeline, const char *prefix)
+{
+    int most = NAME_COLUMNS;
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        int columns = snprintf(nullptr, 0, "%s%sn%u ", prefix, prefix[0] != '\0' ? "/" : "",
+                               timeline->nodes[i].id);
+        most = MAX(most, columns);
+    }
+
+    return most;
+}
+
+/* Marks each column in which two nodes are proved to have led, or may have led. */
+static void print_overlaps(const struct raft_timeline *timeline, int name_columns)
+{
+    char text[STRIP_COLUMNS];
+    int length = 0;
+    memset(text, ' ', sizeof text);
+
+    for (size_t i = 0; i < timeline->overlaps.count; i++) {
+        const struct raft_overlap *overlap = &timeline->overlaps.list[i];
+        uint64_t end = overlap->begin.ns + raft_overlap_us(overlap) * 1000;
+
+        for (uint32_t column = 0; column < STRIP_COLUMNS; column++) {
+            uint64_t to =
+                column + 1 < STRIP_COLUMNS ? column_time(timeline, column + 1) : UINT64_MAX;
+            if (overlap->begin.ns < to && end > column_time(timeline, column) &&
+                text[column] != '!') {
+                text[column] = overlap->is_proved ? '!' : '?';
+                length = MAX(length, (int)column + 1);
+            }
+        }
+    }
+
+    if (length > 0) {
+        printf("%-*s%.*s\n", name_columns, "overlap", length, text);
+    }
+}
+
+void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline,
+                           const struct timeline_freezes *freezes,
+                           const struct timeline_need *needs, uint32_t needs_count)
+{
+    int name_columns =
+        MAX(measure_names(timeline, ""), timeline->overlaps.count > 0 ? (int)sizeof "overlap" : 0);
+    for (uint32_t i = 0; i < needs_count; i++) {
+        name_columns = MAX(name_columns, measure_names(&needs[i].timeline, needs[i].name));
     }
 
     print_clocks(timeline, name_columns);
-    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
-        printf("n%-*u", name_columns - 1, timeline->nodes[i].id);
-        states |= print_strip(timeline, &timeline->nodes[i], call->colour);
+    uint32_t states = print_nodes(call, timeline, "", name_columns);
+    print_overlaps(timeline, name_columns);
+    for (uint32_t i = 0; i < needs_count; i++) {
+        states |= print_nodes(call, &needs[i].timeline, needs[i].name, name_columns);
     }
 
     bool has_freeze = print_freezes(timeline, freezes, name_columns);

@@ -22,8 +22,15 @@ struct timeline_freezes {
 /* Adds an item of the record, at its real time. */
 void timeline_freezes_add(struct timeline_freezes *freezes, const struct raft_archive_item *item);
 
+/* The run of a cluster that an application needs. It has the beginning and the end of that one. */
+struct timeline_need {
+    const char *name;
+    struct raft_timeline timeline;
+};
+
 /* Prints a line of roles for each node, and a line for the time if it was frozen. */
 void timeline_print_strips(const struct call *call, const struct raft_timeline *timeline,
-                           const struct timeline_freezes *freezes);
+                           const struct timeline_freezes *freezes,
+                           const struct timeline_need *needs, uint32_t needs_count);
 
 #endif

@@ -7,6 +7,7 @@
 #include "command/arguments.h"
 #include "command/command.h"
 #include "explain/explain.h"
+#include "project/needs.h"
 #include "state/node_warnings.h"
 #include "state/status_json.h"
 #include "state/status_table.h"
@@ -183,6 +184,10 @@ static void print_status(const struct call *call, struct status_request *request
         say(call, "UNSAFE: %.*s (details: raftctl check)", (int)strcspn(results[i].text, "\n"),
             results[i].text);
     }
+
+    if (only == nullptr) {
+        needs_print_status(call, request->format == FORMAT_WIDE);
+    }
 }
 
 /* Adds the dashboard's explanation as "why". Unlike the JSON field "cause", it also covers
@@ -193,6 +198,26 @@ static void add_why(const struct call *call, struct raft_json *json)
     bool is_known = explain_find(call, &reason);
     raft_json_add_string(json, "why", is_known ? reason.text : nullptr);
     raft_json_add_string(json, "why_more", is_known && reason.more[0] != 0 ? reason.more : nullptr);
+}
+
+/* Adds the status of each cluster that an application needs, by its name. */
+static void add_needs(const struct call *call, struct raft_json *json)
+{
+    if (raft_view_has_votes(call->view)) {
+        return;
+    }
+
+    const struct needed_clusters needs = needs_list(call);
+    struct raft_json *map = raft_json_add_object(json, "needs");
+    for (uint32_t i = 0; i < needs.count; i++) {
+        struct call *needed = needs_call(call, &needs.list[i]);
+        if (call_open(needed, true) == EXIT_DONE && needed->view != nullptr) {
+            raft_json_add(map, needs.list[i].name, status_json(needed->view, nullptr));
+        } else {
+            raft_json_add_null(map, needs.list[i].name);
+        }
+        needs_close(&needed);
+    }
 }
 
 static int show(struct call *call, struct status_request *request)
@@ -214,6 +239,7 @@ static int show(struct call *call, struct status_request *request)
         json = status_json(call->view, only);
         raft_view_add_connections(call->shm, call->view, raft_json_get(json, "clients"));
         add_why(call, json);
+        add_needs(call, json);
         node_warnings_add(call, only, json);
         if (read_checks(call, request)) {
             raft_json_add(json, "checks", status_json_checks(&request->checks));

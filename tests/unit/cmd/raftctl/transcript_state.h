@@ -134,7 +134,7 @@ static const struct {
     {"diverged", RAFT_HEALTH_DIVERGED},
     {"nothing_runs", RAFT_HEALTH_DOWN},
     {"program", RAFT_PROGRAM_LACKS},
-    {"server", RAFT_CAN_ALL & ~(RAFT_CAN_CONTROL | RAFT_CAN_STORE_TEXT)},
+    {"server", RAFT_CAN_ALL & ~(RAFT_CAN_CONTROL | RAFT_CAN_STORE_TEXT | RAFT_CAN_VOTE)},
     {"applied", RAFT_KNOWN_APPLIED},
     {"control", RAFT_CAN_CONTROL},
     {"control_and_rest", RAFT_CAN_CONTROL | RAFT_CAN_ASK_LEADER},

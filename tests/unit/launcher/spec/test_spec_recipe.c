@@ -542,14 +542,14 @@ static void a_joiner_gets_its_arguments_and_a_list_of_the_members(void **state)
 
 static void the_keys_of_a_recipe_give_abilities(void **state)
 {
-    enum { RUNS = RAFT_CAN_STORE_TEXT | RAFT_CAN_CONTROL };
+    enum { RUNS = RAFT_CAN_STORE_TEXT | RAFT_CAN_CONTROL | RAFT_CAN_VOTE };
     static const struct {
         const char *text;
         uint32_t abilities;
     } cases[] = {
         {"nodes: 1", RAFT_CAN_ALL},
         {"program: env", RAFT_CAN_ALL & ~RAFT_PROGRAM_LACKS},
-        {"client: a", RAFT_CAN_STORE_TEXT},
+        {"client: a", RAFT_CAN_STORE_TEXT | RAFT_CAN_VOTE},
         {"run: env\nwire: bytes", RUNS},
         {"run: env", RUNS | RAFT_CAN_SHOW_AT_ONCE},
         {"run: env\nudp: true", RUNS | RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_LOSE},

@@ -321,7 +321,7 @@ static int report_standstill(struct chaos *chaos, const struct chaos_catch_up *c
 
 int chaos_await_progress(struct chaos *chaos)
 {
-    if (chaos->before.nodes.count == 1) {
+    if (chaos->before.nodes.count == 1 || chaos->needed != nullptr) {
         chaos->unproven = 0;
         return EXIT_DONE;
     }

@@ -101,7 +101,7 @@ static int undo_user_faults(struct chaos *chaos)
     }
 
     /* A node that stays down would make a miss on the others inconclusive, so all are started. */
-    struct undo_baseline all = {.fault = 1, .must_thaw = true};
+    struct undo_baseline all = {.needed = view->needed.slots, .fault = 1, .must_thaw = true};
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (!raft_view_is_down(node) || !is_left_behind(view, node)) {
@@ -126,7 +126,8 @@ static bool is_known_to_stand_still(const struct raft_view *view)
 {
     struct raft_reach reach;
     raft_view_reach(view, &reach);
-    return view->frozen || (!view->edited && !raft_reach_can_elect(&reach));
+    return view->frozen ||
+           (raft_view_has_votes(view) && !view->edited && !raft_reach_can_elect(&reach));
 }
 
 static bool has_unread_writes(const struct chaos *chaos, int code)

@@ -162,7 +162,8 @@ int chaos_compare_replicas(struct chaos *chaos)
 
 const char *chaos_explain_no_snapshot(const struct chaos *chaos)
 {
-    if (chaos->kind != RAFT_KIND_SERVER || !chaos_has_data(chaos->recipe) || chaos->has_restored) {
+    if (chaos->kind != RAFT_KIND_SERVER || !chaos_has_data(chaos->recipe) || chaos->has_restored ||
+        chaos->needed != nullptr) {
         return nullptr;
     }
 

@@ -6,12 +6,13 @@
 
 #include <string.h>
 
+#include "chaos/needed.h"
 #include "chaos/own_faults.h"
 #include "chaos/run.h"
 
 int chaos_revive_nodes(struct chaos *chaos, bool is_all)
 {
-    int code = EXIT_DONE;
+    int code = chaos_needed_revive(chaos, is_all);
     for (uint32_t i = 0; i < chaos->before.nodes.count && code == EXIT_DONE; i++) {
         if (chaos->nodes[i].until_ms != 0 &&
             (is_all || chaos->nodes[i].until_ms <= chaos_now_ms(chaos))) {
@@ -62,6 +63,42 @@ static bool is_cut(const struct chaos_fault *fault)
     return (CHAOS_CUTS >> fault->kind & 1) != 0;
 }
 
+/* Returns the node of the application whose site the fault hits. */
+static raft_id find_site(const struct chaos *chaos)
+{
+    const struct chaos_fault *fault = &chaos->next;
+    raft_id leader = fault->is_leader ? chaos->call->view->leader : 0;
+
+    return leader != 0 ? leader : chaos->before.nodes.ids[__builtin_ctzll(fault->nodes)];
+}
+
+static uint64_t find_needed_nodes(const struct chaos *chaos)
+{
+    return chaos->next.is_site ? chaos_needed_find_site(chaos, find_site(chaos))
+                               : chaos->next.needed;
+}
+
+/* Cuts a site, or some needed nodes, off from all other nodes. */
+static int cut_needed_nodes(struct chaos *chaos)
+{
+    char group[512] = "";
+    if (chaos->next.is_site) {
+        append(group, sizeof group, "n%u", find_site(chaos));
+    }
+    chaos_needed_name(chaos, find_needed_nodes(chaos), group, sizeof group);
+
+    /* The only site has no others from which it could be cut off. */
+    if (chaos->next.is_site && chaos->call->view->nodes_count == 1 &&
+        find_needed_nodes(chaos) == chaos->call->view->needed.slots) {
+        return EXIT_DONE;
+    }
+
+    const struct raft_fault_line line = {RAFT_FAULT_PARTITION,
+                                         .duration = chaos->next.for_ms * 1000, .adds = true,
+                                         .count = 1, .words = {group}};
+    return chaos_make(chaos, &line);
+}
+
 /* Makes a fault of processes, disks or clocks. Only a power cut hits a node that is killed or
  * paused. */
 static int hit_nodes(struct chaos *chaos, bool stops_nodes)
@@ -87,6 +124,11 @@ static int hit_nodes(struct chaos *chaos, bool stops_nodes)
             chaos->nodes[i].until_ms = chaos_now_ms(chaos) + fault->for_ms;
             chaos->nodes[i].is_killed = fault->kind != RAFT_FAULT_PAUSE;
         }
+    }
+
+    if (fault->kind == RAFT_FAULT_CRASH || fault->kind == RAFT_FAULT_PAUSE) {
+        chaos_needed_name(chaos, chaos_needed_claim(chaos, find_needed_nodes(chaos)), names,
+                          sizeof names);
     }
 
     const struct raft_fault_line line = {fault->kind,
@@ -116,6 +158,10 @@ int chaos_make_next(struct chaos *chaos)
         return hit_nodes(chaos, false);
     case RAFT_FAULT_OF_LINKS:
         break;
+    }
+
+    if (fault->is_site || fault->needed != 0) {
+        return cut_needed_nodes(chaos);
     }
 
     /* The leader is known only when the fault is made, so it replaces the drawn node. */

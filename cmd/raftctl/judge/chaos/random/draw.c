@@ -24,6 +24,9 @@ enum { UNITS = 40, UNIT_MS_MIN = 500 };
 /* Every fifth fault of a program isolates its leader, for four election timeouts. */
 enum { ISOLATE_EVERY = 5, ISOLATE_TIMEOUTS = 4 };
 
+/* An application's timeout is that of its lease, which expires without a contested election. */
+enum { ISOLATE_LEASES = 2 };
+
 /* A node may have to start with a held disk or a slow clock, and a start has a time limit. */
 enum { SLOW_MS_MAX = 10000 };
 
@@ -140,7 +143,7 @@ bool chaos_plan_begin_program(struct chaos_plan *plan, uint64_t faults, uint64_t
                               struct chaos_fault *fault)
 {
     uint64_t unit_ms = for_ms / UNITS > UNIT_MS_MIN ? for_ms / UNITS : UNIT_MS_MIN;
-    plan->isolate_ms = ISOLATE_TIMEOUTS * plan->timeout_ms;
+    plan->isolate_ms = (plan->needed != 0 ? ISOLATE_LEASES : ISOLATE_TIMEOUTS) * plan->timeout_ms;
     plan->timeout_ms = MIN(plan->timeout_ms, unit_ms);
 
     *fault = (struct chaos_fault){.kind = RAFT_FAULT_LINK, .for_ms = for_ms / 2 + 1};
@@ -227,10 +230,38 @@ static void draw_clock_fault(struct chaos_plan *plan, struct chaos_fault *fault)
     }
 }
 
+/* Draws the loss of a site, one needed node, or several, with equal chances. Returns false if the
+ * fault is not allowed. */
+static bool draw_needed_fault(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
+{
+    static const enum raft_fault_kind kinds[] = {RAFT_FAULT_CRASH, RAFT_FAULT_PAUSE,
+                                                 RAFT_FAULT_PARTITION};
+    *fault = (struct chaos_fault){.at_ms = plan->at_ms,
+                                  .for_ms = draw_ms(plan, DURATION_MIN, DURATION_MAX)};
+    fault->kind = kinds[draw_below(plan, 3)];
+
+    uint32_t dice = draw_below(plan, 3);
+    if (dice == 0) {
+        fault->is_site = true;
+        fault->nodes = UINT64_C(1) << draw_below(plan, plan->count);
+        fault->is_leader = draw_below(plan, 2) == 0;
+    }
+
+    while (dice != 0 && fault->needed == 0) {
+        uint64_t nodes = dice == 1 ? UINT64_C(1) << draw_below(plan, RAFT_NODES_MAX)
+                                   : raft_random_next(&plan->random);
+        fault->needed = nodes & plan->needed;
+    }
+
+    return (faults >> fault->kind & 1) != 0;
+}
+
 void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
 {
-    /* A single node has no links. */
-    faults &= plan->count > 1 ? CHAOS_ALL : RAFT_FAULT_BIT(CRASH) | RAFT_FAULT_BIT(PAUSE);
+    /* A single node has no links, except to the clusters that it needs. */
+    const uint64_t halts = RAFT_FAULT_BIT(CRASH) | RAFT_FAULT_BIT(PAUSE);
+    const uint64_t of_needed = plan->needed != 0 ? faults & (halts | RAFT_FAULT_BIT(PARTITION)) : 0;
+    faults &= plan->count > 1 ? CHAOS_ALL : halts;
     plan->at_ms += draw_ms(plan, GAP_MIN, GAP_MAX);
 
     /* A write that is answered before its commit is lost only if the leader is cut off. */
@@ -239,6 +270,13 @@ void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_faul
         *fault = (struct chaos_fault){plan->at_ms, plan->isolate_ms, RAFT_FAULT_PARTITION,
                                       .is_leader = true};
         append(fault->words, sizeof fault->words, "isolate n%u", draw_node(plan));
+        return;
+    }
+
+    /* Every other fault of an application hits what it needs. */
+    if (of_needed != 0 && (faults == 0 || draw_below(plan, 2) == 0)) {
+        while (!draw_needed_fault(plan, of_needed, fault)) {
+        }
         return;
     }
 

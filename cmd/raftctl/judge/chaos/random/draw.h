@@ -34,6 +34,8 @@ struct chaos_fault {
     enum raft_fault_kind kind;
     uint64_t nodes;                /* unless it has links: bit i is the node ids[i] */
     bool is_leader;                /* hit or isolate the leader instead, if there is one */
+    uint64_t needed;               /* the nodes of needed clusters that it hits, by their slots */
+    bool is_site;                  /* it hits a node of an application together with its site */
     char words[CHAOS_WORDS_BYTES]; /* the arguments of partition or link */
     uint32_t delay_ms;             /* of a slow disk */
     struct raft_clock_fault clock;
@@ -43,6 +45,7 @@ struct chaos_plan {
     struct raft_random random;
     uint32_t count;
     raft_id ids[RAFT_NODES_MAX];
+    uint64_t needed;     /* the slots of an application's needed nodes that may be hit */
     uint64_t timeout_ms; /* the election timeout: the unit of all times */
     uint64_t at_ms;      /* of the last draw */
     uint64_t isolate_ms; /* how long the leader of a program is cut off; 0 = no program */

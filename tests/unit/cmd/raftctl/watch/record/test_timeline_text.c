@@ -54,7 +54,7 @@ static void print(bool is_verbose)
 {
     const struct call call = {.view = &view, .verbose = is_verbose};
     output_begin();
-    timeline_print_strips(&call, &timeline, &freezes);
+    timeline_print_strips(&call, &timeline, &freezes, nullptr, 0);
     incident_table_print(&call, &timeline);
     output_end();
 }

@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: MIT
+"""A service whose instances take turns through a lease in etcd.
+
+Usage: lease.py NAME PORT ETCD_HOSTS
+
+GET / shows the role. The active instance serves PUT /KEY and GET /KEY, and keeps the data in etcd.
+"""
+import argparse
+import base64
+import http.client
+import http.server
+import json
+import os
+import threading
+import time
+from typing import Any
+
+TTL = 4
+# An instance stays active for so many seconds after a renewal. More than the TTL is a bug.
+TRUST = float(os.environ.get("TRUST", TTL - 1))
+
+parser = argparse.ArgumentParser()
+parser.add_argument("name")
+parser.add_argument("port", type=int)
+parser.add_argument("hosts")
+options = parser.parse_args()
+hosts: list[str] = options.hosts.split(",")
+active_until = 0.0
+
+
+def encode(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def ask(path: str, body: dict[str, Any]) -> dict[str, Any]:
+    """Returns {} if the outcome is unknown, and then turns to another member of etcd."""
+    global hosts
+    known = hosts
+    connection = http.client.HTTPConnection(known[0], timeout=0.5)
+    try:
+        connection.request("POST", "/v3/" + path, json.dumps(body))
+        response = connection.getresponse()
+        if response.status == 200:
+            return dict(json.load(response))
+    except (OSError, http.client.HTTPException):
+        pass
+    finally:
+        connection.close()
+
+    hosts = known[1:] + known[:1]
+    return {}
+
+
+LOCK = encode("lock")
+IS_MINE = {"key": LOCK, "target": "VALUE", "value": encode(options.name)}
+IS_FREE = {"key": LOCK, "target": "CREATE", "create_revision": 0}
+
+
+def campaign() -> None:
+    global active_until
+    while True:
+        began = time.monotonic()
+        lease = ask("lease/grant", {"TTL": TTL}).get("ID")
+        take = [{"request_put": {"key": LOCK, "value": encode(options.name), "lease": lease}}]
+        attempts = ({"compare": [test], "success": take} for test in (IS_MINE, IS_FREE))
+        if lease and any(ask("kv/txn", attempt).get("succeeded") for attempt in attempts):
+            active_until = began + TRUST
+        time.sleep(0.2)
+
+
+class Service(http.server.BaseHTTPRequestHandler):
+    def reply(self, body: dict[str, Any]) -> None:
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode())
+
+    def run_fenced(self, request: dict[str, Any]) -> dict[str, Any] | None:
+        """etcd runs the request only while this instance has the lock. None: it has replied."""
+        if time.monotonic() >= active_until:
+            self.reply({"refused": "standby"})
+            return None
+
+        answer = ask("kv/txn", {"compare": [IS_MINE], "success": [request]})
+        if not answer.get("succeeded"):
+            self.reply({"refused": "fenced"} if answer else {"unknown": "etcd did not answer"})
+            return None
+        return dict(answer["responses"][0])
+
+    def do_GET(self) -> None:
+        if self.path == "/":
+            self.reply({"role": "active" if time.monotonic() < active_until else "standby"})
+        elif answer := self.run_fenced({"request_range": {"key": encode(self.path)}}):
+            found = answer["response_range"].get("kvs")
+            self.reply({"value": base64.b64decode(found[0].get("value", "")).decode()}
+                       if found else {"missing": True})
+
+    def do_PUT(self) -> None:
+        value = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        if self.run_fenced({"request_put": {"key": encode(self.path), "value": encode(value)}}):
+            self.reply({"stored": True})
+
+    def log_message(self, format: str, *args: Any) -> None:
+        pass
+
+
+threading.Thread(target=campaign, daemon=True).start()
+http.server.ThreadingHTTPServer(("127.0.0.1", options.port), Service).serve_forever()

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads the stored descriptions silently, because the command itself reports a damaged one. */
+#include "project/needs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "explain/explain.h"
+#include "project/cluster_list.h"
+#include "spec/needs.h"
+#include "spec/recipe.h"
+#include "state/check_results.h"
+#include "state/run.h"
+#include "state/status_table.h"
+#include "view/checks.h"
+
+/* These are too large for a stack. */
+static struct raft_spec own;
+static struct raft_spec other;
+
+static bool read_own(const struct call *call)
+{
+    char path[PATH_MAX];
+    char unused[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+
+    return raft_spec_read(path, &own, unused, sizeof unused) == RAFT_OK;
+}
+
+struct needed_clusters needs_list(const struct call *call)
+{
+    struct needed_clusters needs = {};
+    if (!read_own(call)) {
+        return needs;
+    }
+
+    for (uint32_t i = 0; i < own.needs_count; i++) {
+        char unused[256];
+        if (raft_needs_read(&call->paths, &own, i, &other, unused, sizeof unused) == RAFT_OK) {
+            struct needed_cluster *need = &needs.list[needs.count++];
+            raft_text_format(need->name, sizeof need->name, "%s", own.needs[i].name);
+            raft_text_format(need->cluster, sizeof need->cluster, "%s", own.needs[i].cluster);
+        }
+    }
+
+    return needs;
+}
+
+struct call *needs_call(const struct call *call, const struct needed_cluster *need)
+{
+    struct call *needed = raft_malloc(sizeof *needed);
+    must(clusters_call(call, need->cluster, needed));
+
+    return needed;
+}
+
+void needs_close(struct call **call)
+{
+    call_close(*call);
+    free(*call);
+    *call = nullptr;
+}
+
+uint32_t needs_find_slot(const struct raft_view *view, const char *need, raft_id id)
+{
+    char name[32];
+    raft_text_format(name, sizeof name, "%s/n%u", need, id);
+
+    uint32_t slot = 0;
+    while (slot < RAFT_NODES_MAX &&
+           ((view->needed.slots >> slot & 1) == 0 || strcmp(view->needed.names[slot], name) != 0)) {
+        slot++;
+    }
+
+    return slot;
+}
+
+const char *needs_find_application(const struct call *call)
+{
+    return read_own(call) && raft_needs_read_application(&call->paths, &own, &other) ? own.needed_by
+                                                                                     : nullptr;
+}
+
+void needs_refuse_needed(const struct call *call)
+{
+    const char *application = needs_find_application(call);
+    if (application != nullptr) {
+        fatal(call, EXIT_REFUSED,
+              "cluster %s belongs to the application %s, which starts, stops and breaks it; run "
+              "this command with -c %s instead (see raftctl help applications)",
+              call->paths.name, application, application);
+    }
+}
+
+void needs_refuse_application(const struct call *call, const struct raft_spec *spec,
+                              const char *why)
+{
+    if (raft_spec_has_recipe(spec) && (raft_recipe_lacks(spec) & RAFT_CAN_VOTE) != 0) {
+        fatal(call, EXIT_REFUSED,
+              "this does not work with a cluster that has needs, because %s (see raftctl help "
+              "applications)",
+              why);
+    }
+}
+
+void needs_read_timeline(struct call *needed, struct raft_timeline *timeline)
+{
+    must(call_open(needed, true));
+    bool has_run = options_given(&needed->options, "previous")
+                       ? raft_archive_find_previous(needed->paths.data, needed->shm) != 0
+                       : needed->view != nullptr;
+    if (!has_run) {
+        return;
+    }
+
+    const struct raft_archive_source source = run_open(needed);
+    struct raft_archive *archive = raft_archive_open(&source);
+    struct raft_archive_item item;
+    raft_reading_begin(&timeline->reading, needed->view);
+    while (raft_archive_next(archive, &item)) {
+        raft_timeline_item(timeline, &item);
+    }
+    raft_archive_close(&archive);
+
+    raft_timeline_end(timeline, needed->view,
+                      view_runs(needed->view) ? raft_shm_wall(needed->shm) : timeline->end);
+}
+
+static bool is_unsafe(const struct call *call)
+{
+    struct raft_view_checks checks;
+    raft_view_checks_init(&checks);
+    raft_view_checks_read(&checks, call->shm);
+    bool has_failed = check_count_failed(&checks) > 0;
+    raft_view_checks_finish(&checks);
+
+    return has_failed;
+}
+
+void needs_print_status(const struct call *call, bool is_wide)
+{
+    const struct needed_clusters needs = needs_list(call);
+
+    for (uint32_t i = 0; i < needs.count; i++) {
+        struct call *needed = needs_call(call, &needs.list[i]);
+        printf("\n");
+
+        if (call_open(needed, true) == EXIT_DONE && needed->shm != nullptr) {
+            raft_text_format(needed->view->name, sizeof needed->view->name, "%s",
+                             needs.list[i].name);
+            status_print(needed, nullptr, is_wide, is_unsafe(needed));
+            explain_status(needed, nullptr);
+        } else {
+            printf("%s: down\n", needs.list[i].name);
+        }
+
+        needs_close(&needed);
+    }
+}

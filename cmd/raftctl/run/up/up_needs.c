@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Starts the clusters that an application needs (spec/needs.h), each with an `up` of its own.
+ *
+ * The application's cluster.json names them before they exist, and each names the application from
+ * its creation on. So `down` finds them wherever this command is killed, and no other cluster is
+ * ever taken for one of them.
+ */
+#include "up/up.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "children/self_command.h"
+#include "cluster/remove.h"
+#include "output/addresses.h"
+#include "project/needs.h"
+#include "project/project.h"
+#include "spec/needs.h"
+#include "spec/recipe.h"
+
+#define NEEDED_BY_VARIABLE "RAFTCTL_NEEDED_BY"
+
+/* These are too large for a stack. */
+static struct raft_spec application;
+static struct raft_recipe recipe;
+
+static void read_recipe(const struct call *call, const struct raft_spec *spec)
+{
+    char why[512];
+    must_succeed(call, raft_recipe_read(spec, "recipe", &recipe, why, sizeof why), why);
+}
+
+/* -- the up of a needed cluster ---------------------------------------------------------------- */
+
+void up_read_needed_by(struct up *up)
+{
+    const char *name = getenv(NEEDED_BY_VARIABLE);
+    if (name != nullptr && raft_paths_is_name(name)) {
+        raft_text_format(up->needed_by, sizeof up->needed_by, "%s", name);
+    }
+
+    unsetenv(NEEDED_BY_VARIABLE); /* The nodes must not inherit it. */
+}
+
+static const char *find_misfit(const struct raft_spec *spec)
+{
+    if (raft_spec_kind(spec) != RAFT_KIND_SERVER) {
+        return "it must consist of socket servers, such as those of like: etcd";
+    }
+
+    if ((raft_recipe_lacks(spec) & RAFT_CAN_VOTE) != 0) {
+        return "it has needs of its own; list them in the application's file instead";
+    }
+
+    if (spec->nodes[0].server.ports[0] == 0) {
+        return "raftctl does not know its ports; pass them with {port}, or set base_port";
+    }
+
+    return spec->faults_count > 0 ? "its file has faults; inject them with raftctl link instead"
+                                  : nullptr;
+}
+
+enum raft_error up_mark_needed(const struct up *up, struct raft_spec *spec, char *message,
+                               size_t message_bytes)
+{
+    if (up->needed_by[0] == '\0') {
+        return RAFT_OK;
+    }
+
+    const char *misfit = find_misfit(spec);
+    if (misfit != nullptr) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "an application cannot need %s: %s", up->path, misfit);
+    }
+
+    struct raft_paths paths;
+    char path[PATH_MAX];
+    raft_needs_paths(&up->call->paths, up->needed_by, &paths);
+    raft_paths_spec(&paths, path, sizeof path);
+    enum raft_error error = raft_spec_read(path, &application, message, message_bytes);
+
+    raft_text_format(spec->needed_by, sizeof spec->needed_by, "%s", up->needed_by);
+    spec->needed_by_id = application.cluster;
+    return error;
+}
+
+/* -- the up of an application ------------------------------------------------------------------ */
+
+void up_refuse_recipe(const struct up *up)
+{
+    const struct call *call = up->call;
+    if (up->needed_by[0] == '\0') {
+        needs_refuse_needed(call);
+    }
+
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+    if (up->file != nullptr) {
+        application = up->file->spec;
+    } else if (options_given(&call->options, "fresh") ||
+               raft_spec_read(path, &application, why, sizeof why) != RAFT_OK) {
+        return;
+    }
+
+    bool is_read = raft_recipe_read(&application, "recipe", &recipe, why, sizeof why) == RAFT_OK;
+    if (is_read && recipe.refuses_root && geteuid() == 0) {
+        fatal(call, EXIT_REFUSED,
+              "this server refuses to run as root; run raftctl as an ordinary user");
+    }
+
+    if (is_read && recipe.needs_count > 0 && options_given(&call->options, "frozen")) {
+        needs_refuse_application(call, &application, "each of its clusters has a clock of its own");
+    }
+}
+
+static void name_cluster(const char *owner, const char *need, char name[RAFT_CLUSTER_NAME_MAX + 1])
+{
+    if (snprintf(name, RAFT_CLUSTER_NAME_MAX + 1, "%s.%s", owner, need) <= RAFT_CLUSTER_NAME_MAX) {
+        return;
+    }
+
+    /* Long names often differ only at their end. */
+    uint32_t hash = (uint32_t)raft_hash_bytes(RAFT_HASH_SEED, owner, strlen(owner));
+    raft_text_format(name, RAFT_CLUSTER_NAME_MAX + 1, "%.12s-%08x.%s", owner, hash, need);
+}
+
+static enum raft_error check_name(const struct call *call, const struct raft_spec *spec,
+                                  uint32_t need, char *message, size_t message_bytes)
+{
+    static struct raft_spec needed;
+    const char *cluster = spec->needs[need].cluster;
+    enum raft_error error =
+        raft_needs_read(&call->paths, spec, need, &needed, message, message_bytes);
+    if (error == RAFT_EXISTS) {
+        return raft_text_fail(
+            message, message_bytes, RAFT_INVALID,
+            "cluster %s exists, but was not created for this application; give the application "
+            "another name with -c NAME, or delete that cluster with: raftctl -c %s down --wipe",
+            cluster, cluster);
+    }
+
+    return error == RAFT_NOT_FOUND ? RAFT_OK : error;
+}
+
+enum raft_error up_name_needs(const struct up *up, struct raft_spec *spec, char *message,
+                              size_t message_bytes)
+{
+    read_recipe(up->call, spec);
+    spec->needs_count = recipe.needs_count;
+
+    enum raft_error error = RAFT_OK;
+    for (uint32_t i = 0; i < spec->needs_count && error == RAFT_OK; i++) {
+        struct raft_spec_need *need = &spec->needs[i];
+        raft_text_format(need->name, sizeof need->name, "%s", recipe.needs[i].name);
+        name_cluster(up->call->paths.name, need->name, need->cluster);
+        error = check_name(up->call, spec, i, message, message_bytes);
+    }
+
+    return error;
+}
+
+/* Returns the environment without the variables that describe the application. Free the list. */
+static char **make_environment(char *needed_by)
+{
+    static const char *const own[] = {
+        "RAFTCTL_TIMING=", "RAFTCTL_APP=", "RAFTCTL_BASE_PORT=", PROJECT_TESTS_VARIABLE "="};
+
+    size_t count = 0;
+    while (environ[count] != nullptr) {
+        count++;
+    }
+
+    char **variables = raft_calloc(count + 2, sizeof *variables);
+    char **end = variables;
+    for (size_t i = 0; i < count; i++) {
+        bool is_own = false;
+        for (size_t k = 0; k < sizeof own / sizeof own[0]; k++) {
+            is_own |= raft_text_starts_with(environ[i], own[k]);
+        }
+        if (!is_own) {
+            *end++ = environ[i];
+        }
+    }
+
+    *end = needed_by;
+    return variables;
+}
+
+/* `description` is nullptr for a cluster that exists. */
+static int run_up(const struct up *up, const char *cluster,
+                  const struct raft_recipe_need *description, bool runs)
+{
+    const struct call *call = up->call;
+    const char *argv[20] = {
+        call->starts_test ? PROGRAM_OF_TEST : "raftctl", "-q", "-c", cluster, "up", "--detach"};
+    const char **end = argv + 6;
+
+    char nodes[16];
+    if (description != nullptr && description->nodes != 0) {
+        raft_text_format(nodes, sizeof nodes, "%u", description->nodes);
+        *end++ = nodes;
+    }
+    if (description != nullptr && description->like[0] != '\0') {
+        *end++ = "--like";
+        *end++ = description->like;
+    }
+    if (description != nullptr && description->file[0] != '\0') {
+        *end++ = "--file";
+        *end++ = description->file;
+    }
+
+    if (options_given(&call->options, "timeout")) {
+        *end++ = "--timeout";
+        *end++ = options_text(&call->options, "timeout", "");
+    }
+    if (options_given(&call->options, "disk-faults") && !runs) {
+        *end++ = "--disk-faults";
+    }
+    if (options_typed(&call->options, "owner") && !runs) {
+        *end++ = "--owner";
+        *end++ = options_text(&call->options, "owner", "");
+    }
+
+    char needed_by[64];
+    raft_text_format(needed_by, sizeof needed_by, NEEDED_BY_VARIABLE "=%s", call->paths.name);
+    char **own = environ;
+    environ = make_environment(needed_by);
+    int code = self_command_run(call, &(struct self_command){.argv = argv});
+    free(environ);
+    environ = own;
+
+    return code;
+}
+
+static bool is_whole(const struct raft_view *view)
+{
+    bool is_whole = view->supervised;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        is_whole &= !raft_view_is_down(&view->nodes[i]);
+    }
+
+    return is_whole;
+}
+
+/* Returns an exit code. */
+static int start_need(const struct up *up, struct call *needed,
+                      const struct raft_recipe_need *description)
+{
+    const char *cluster = needed->paths.name;
+    if (!call_exists(needed)) {
+        return run_up(up, cluster, description, false);
+    }
+
+    must(call_open(needed, true));
+    bool runs = view_runs(needed->view);
+
+    /* Its nodes and its faults are tied to the status table of the application's former run. */
+    if (runs && !up->runs) {
+        must(down_end_processes(needed, WIPE_GRACE_MS));
+        runs = false;
+    }
+
+    return runs && is_whole(needed->view) ? EXIT_DONE : run_up(up, cluster, nullptr, runs);
+}
+
+static void read_addresses(struct call *needed, struct raft_spec_need *need)
+{
+    static struct addresses addresses;
+    must(call_spec(needed, &addresses.spec));
+    addresses.format = nullptr;
+
+    addresses.nodes.count = addresses.spec.nodes_count;
+    for (uint32_t i = 0; i < addresses.spec.nodes_count; i++) {
+        addresses.nodes.ids[i] = addresses.spec.nodes[i].id;
+    }
+
+    addresses_prepare(needed, &addresses);
+    if (!addresses_write(needed, &addresses, need->addresses, sizeof need->addresses)) {
+        fatal(needed, EXIT_USAGE, "the addresses of %s have more than %zu bytes", need->name,
+              sizeof need->addresses - 1);
+    }
+}
+
+int up_start_needs(struct up *up)
+{
+    const struct call *call = up->call;
+    char message[PATH_MAX + 256];
+    must(call_spec(call, &application));
+    if (application.needs_count == 0) {
+        return EXIT_DONE;
+    }
+
+    read_recipe(call, &application);
+    for (uint32_t i = 0; i < application.needs_count; i++) {
+        struct raft_spec_need *need = &application.needs[i];
+        must_succeed(call, check_name(call, &application, i, message, sizeof message), message);
+
+        struct needed_cluster cluster;
+        raft_text_format(cluster.cluster, sizeof cluster.cluster, "%s", need->cluster);
+        struct call *needed = needs_call(call, &cluster);
+        int code = start_need(up, needed, &recipe.needs[i]);
+        if (code == EXIT_DONE) {
+            read_addresses(needed, need);
+        }
+        needs_close(&needed);
+
+        if (code != EXIT_DONE) {
+            return complain(call, code,
+                            "the application was not started, because %s, which it needs, did not "
+                            "start; to stop what is left, run: raftctl -c %s down",
+                            need->name, call->paths.name);
+        }
+    }
+
+    /* The supervisor of a running application has the addresses already, and owns its file. */
+    if (!up->runs) {
+        char path[PATH_MAX];
+        raft_paths_spec(&call->paths, path, sizeof path);
+        must_succeed(call, raft_spec_write(path, &application, message, sizeof message), message);
+    }
+
+    return EXIT_DONE;
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * While two nodes of an application say that they lead, each writes events with the time of its
+ * probe's last request. timeline/overlaps.h proves an overlap from them.
+ *
+ * The events become rarer as the overlap goes on. The last answer always gets one.
+ */
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "base/units.h"
+#include "probes.h"
+#include "raft/known.h"
+
+enum { PAUSE_SHARE = 8, PAUSE_MS_MAX = 5000 }; /* The pause is this share of the time so far. */
+
+static struct {
+    uint64_t rival_ms;  /* since when each answer has found a rival; 0 = the last one has not */
+    uint64_t told_ms;   /* when the last event was written */
+    uint64_t untold_ms; /* when the request began whose answer still lacks its event; 0 = none */
+} claim;
+
+static bool has_rival(void)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+
+    for (const struct raft_spec_node *node = spec->nodes; node < spec->nodes + spec->nodes_count;
+         node++) {
+        struct raft_shm_node record;
+        if (node->slot != adapter.slot && watch_find_node(node->slot) != 0 &&
+            raft_shm_node_read(adapter.shm, node->slot, &record) &&
+            record.role == RAFT_ROLE_LEADER && (record.unknown & RAFT_KNOWN_ROLE) == 0) {
+            return true;
+        }
+    }
+
+    return false;
+}
+
+static void tell(uint64_t now)
+{
+    /* The times are cut to milliseconds, so one more keeps the request from seeming later. */
+    server_tell_change(
+        (struct raft_shm_event){.leads_too.ago_us = (now - claim.untold_ms + 1) * US_PER_MS,
+                                .data.change = RAFT_SHM_CHANGE_LEADS_TOO},
+        "it has answered as a leader while another node does");
+    claim.told_ms = now;
+    claim.untold_ms = 0;
+}
+
+void claims_take_answer(bool leads, uint64_t asked_ms)
+{
+    uint64_t now = raft_clock_ms();
+    bool is_rivalled = leads && has_rival();
+
+    if (is_rivalled && claim.rival_ms == 0) {
+        claim.rival_ms = now;
+    }
+
+    if (leads && claim.rival_ms != 0) {
+        claim.untold_ms = asked_ms;
+    }
+
+    uint64_t pause_ms = is_rivalled ? MIN((now - claim.rival_ms) / PAUSE_SHARE, PAUSE_MS_MAX) : 0;
+    if (claim.untold_ms != 0 && now >= claim.told_ms + pause_ms) {
+        tell(now);
+    }
+
+    if (!is_rivalled) {
+        claim.rival_ms = 0;
+    }
+}
