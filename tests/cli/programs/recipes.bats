@@ -167,7 +167,7 @@ END
   for file in "$CHECKOUT"/clusters/recipes/*.yaml; do
     sed 's/^run: [^ ]*/run: env/; /^package:/d' "$file" | raftctl config -
     grep -qE '^(reads: (linearizable|stale)$|list:)' "$file"
-    [[ ! $file =~ /(nomad|patroni|rabbitmq|vault).yaml ]] || continue # They have long files of settings.
+    [[ ! $file =~ /(nomad|patroni|rabbitmq|vault|zookeeper).yaml ]] || continue # They have long files of settings.
     assert [ "$(sed -E '/^(#|tuning:|notice:)/d; /^(cas|fixed|after_start|setup):/,$d' "$file" | wc -l)" -le 13 ]
   done
 }
