@@ -13,7 +13,7 @@
 enum { TINY_WIDTH = 40, TINY_HEIGHT = 12, NORMAL_WIDTH = 80, NORMAL_HEIGHT = 24, WIDE = 120 };
 enum { RING_HEIGHT = 40 }; /* A wide screen of this height always shows the ring. */
 enum { HUGE = 180 }; /* Half of this width is enough for the logs with the links, or the checks. */
-enum { SPARE_HEIGHT = 30 }; /* From this height on, the panes keep a row for one more node. */
+enum { SPARE_HEIGHT = 30 }; /* From this height on, one more node always has a row of its own. */
 enum { LINKS_WIDTH_MIN = 32, LINKS_NODES_MAX = 15 }; /* beside another pane */
 
 /* These heights include the border. */
@@ -58,10 +58,24 @@ static int count_node_rows(const struct top_model *model)
 
 /* Clusters have an odd size, and one more node while a member is replaced. Both get the same rows.
  */
-static int count_spare_rows(const struct top_model *model, int height)
+static void plan_node_rows(const struct top_model *model, int height, int bottom,
+                           struct top_layout *layout)
 {
-    bool is_odd = model->view.nodes_count % 2 == 1;
-    return is_odd && height >= SPARE_HEIGHT && top_replay_has_ring(model) ? 1 : 0;
+    layout->node_rows = count_node_rows(model);
+    if (!top_replay_has_ring(model)) {
+        return;
+    }
+
+    if (model->view.nodes_count % 2 == 1) {
+        layout->node_rows++;
+    }
+
+    /* At 80x24, spare rows for five nodes would leave one line for the events. */
+    int event_rows = bottom - layout->end - 2 * layout->node_rows;
+    if (height < SPARE_HEIGHT && event_rows < EVENT_ROWS_MIN) {
+        layout->node_rows--;
+        layout->lends_borders = true;
+    }
 }
 
 /* The ring shows the cut links, and the header a failed check. Their own panes would say "ok" all
@@ -166,7 +180,8 @@ static void add_events(const struct top_model *model, int width, int bottom,
                        struct top_layout *layout)
 {
     int rows = bottom - layout->end;
-    bool logs_fit = width >= NORMAL_WIDTH && rows >= layout->boxes[TOP_PANE_NODES].rows;
+    int logs_rows = layout->boxes[TOP_PANE_NODES].rows + (layout->lends_borders ? 1 : 0);
+    bool logs_fit = width >= NORMAL_WIDTH && rows >= logs_rows;
     bool votes_fit = width >= WIDE && rows >= EVENT_ROWS_MIN;
 
     add_pane(layout, TOP_PANE_EVENTS, width, rows);
@@ -379,6 +394,26 @@ static void add_main(const struct top_model *model, int width, int height, int b
     }
 }
 
+/* Gives the row of its lower border to a pane that is one row short. */
+static void lend_border(struct top_box *box, int wanted, const struct top_layout *layout)
+{
+    bool has_pane_below = box->y + box->rows < layout->end;
+    if (box->rows + 1 == wanted && has_pane_below) {
+        box->lent_rows = 1;
+    }
+}
+
+static void lend_borders(const struct top_model *model, struct top_layout *layout)
+{
+    if (!layout->lends_borders || count_node_rows(model) == layout->node_rows) {
+        return;
+    }
+
+    lend_border(&layout->boxes[TOP_PANE_NODES], count_rows_with_clients(model, layout) + 1, layout);
+    lend_border(&layout->boxes[TOP_PANE_ROLES], count_node_rows(model), layout);
+    lend_border(&layout->boxes[TOP_PANE_LOGS], count_node_rows(model), layout);
+}
+
 /* -- the whole screen -------------------------------------------------------------------------- */
 
 /* Adds the panes of the page TOP_MODE_MORE. */
@@ -413,10 +448,11 @@ void top_layout_make(const struct top_model *model, int width, int height,
     } else if (!layout->is_tiny) {
         /* The last rows are for a simulation's caption, the prompt and the keys. */
         int bottom = height - (model->simulated ? 3 : 2);
-        layout->node_rows = count_node_rows(model) + count_spare_rows(model, height);
         layout->why_rows = height >= NORMAL_HEIGHT ? 2 : 1;
         layout->end = 1 + layout->why_rows; /* the summary, then the explanation */
+        plan_node_rows(model, height, bottom, layout);
         add_main(model, width, height, bottom, layout);
+        lend_borders(model, layout);
     } else if (model->mode == TOP_MODE_HELD) {
         add_pane(layout, TOP_PANE_MESSAGES, width, height);
     }

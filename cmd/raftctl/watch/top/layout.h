@@ -4,9 +4,13 @@
  *
  * From top to bottom: the summary, the explanation, the panes, the prompt and the keys. The places
  * depend on the size of the screen and on the number of rows in the list of nodes, never on what
- * the cluster does. A high screen keeps a row for one more node. Only the user changes them: by
- * hiding or enlarging a pane, by choosing an election, or by freezing time, which puts the messages
- * over other panes. A tiny screen has one line for each node and no panes.
+ * the cluster does. So an empty pane keeps its place, and so do all panes when one member is added
+ * to an odd number. Only the user changes them: by hiding or enlarging a pane, by choosing an
+ * election, or by freezing time, which puts the messages over other panes. A tiny screen has one
+ * line for each node and no panes.
+ *
+ * In a low screen that member takes the row of a pane's lower border. That border is then drawn one
+ * row lower, where the next pane covers it.
  */
 #ifndef RAFTCTL_TOP_LAYOUT_H
 #define RAFTCTL_TOP_LAYOUT_H
@@ -18,8 +22,9 @@ struct top_box {
     int x;
     int y;
     int width;
-    int rows;     /* 0 = not shown */
-    uint32_t key; /* that enlarges and hides it; 0 = none */
+    int rows;      /* 0 = not shown */
+    int lent_rows; /* 1 = a node takes the row of its lower border */
+    uint32_t key;  /* that enlarges and hides it; 0 = none */
 };
 
 enum { TOP_BORDER_ROWS = 2 };
@@ -30,6 +35,7 @@ struct top_layout {
     bool is_tiny;
     int why_rows;            /* of the explanation, below the summary */
     int node_rows;           /* of a pane that has a row for each node, with its border */
+    bool lends_borders;      /* one more node takes the row of such a pane's lower border */
     int end;                 /* the first row below the panes */
     bool enlarged_has_place; /* the enlarged pane is also visible at its normal size */
     struct top_box boxes[TOP_PANE_COUNT];

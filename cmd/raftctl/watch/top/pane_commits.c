@@ -19,15 +19,10 @@ static bool knows_rate(const struct top_model *model)
     return !model->simulated && (model->view.unknown & RAFT_KNOWN_COMMIT) == 0;
 }
 
-/* Returns the rate in a column of the pane; age 0 is the newest. Half a second may have several. */
-static uint64_t find_rate(const struct top_model *model, const struct top_box *box, int age)
+/* Returns the rate in a column of the pane; age 0 is the newest. */
+static uint64_t find_rate(const struct top_model *model, int age)
 {
-    uint64_t length = top_pane_column_ns(model, box);
-    uint64_t zoom = UINT64_C(1000000) * TOP_RATES_MS / length;
-    uint64_t to_come =
-        zoom - 1 - model->timeline.end / length % zoom; /* of the newest half second */
-    uint32_t half_seconds = (uint32_t)(((uint64_t)age + to_come) / zoom);
-    return half_seconds > 0 ? top_rates_at(&model->rates, half_seconds) : 0;
+    return age > 0 ? top_rates_at(&model->rates, (uint32_t)age) : 0;
 }
 
 /* Returns the highest rate of the columns that this pane has room for. */
@@ -35,20 +30,20 @@ static uint64_t find_highest(const struct top_model *model, const struct top_box
 {
     uint64_t highest = 0;
     for (int age = 1; age < box->width - 2 * TOP_PANE_MARGIN - top_pane_name_width(model); age++) {
-        uint64_t rate = find_rate(model, box, age);
+        uint64_t rate = find_rate(model, age);
         highest = MAX(highest, rate);
     }
     return highest;
 }
 
 /* Draws one row of a graph that reaches up to the rate `top`; row 0 is the lowest. */
-static void draw_row(const struct top_model *model, const struct top_box *box, uint64_t top,
-                     int row, int rows, struct top_pen *pen)
+static void draw_row(const struct top_model *model, uint64_t top, int row, int rows,
+                     struct top_pen *pen)
 {
     static const char ascii[] = "_.:-=+*#";
 
     while (pen->x < pen->end) {
-        uint64_t rate = find_rate(model, box, pen->end - pen->x - 1);
+        uint64_t rate = find_rate(model, pen->end - pen->x - 1);
 
         /* The height is rounded up, so that any rate above 0 is visible. */
         int height = (int)((rate * (uint64_t)rows * LEVELS + top - 1) / top) - row * LEVELS;
@@ -95,7 +90,7 @@ void top_pane_commits(const struct top_model *model, struct top_frame *frame,
     for (int row = 0; row < rows; row++) {
         pen = top_pane_row(frame, box, rows - 1 - row);
         pen.x += top_pane_name_width(model);
-        draw_row(model, box, top, row, rows, &pen);
+        draw_row(model, top, row, rows, &pen);
     }
 }
 
@@ -110,7 +105,7 @@ void top_pane_commits_line(const struct top_model *model, struct top_frame *fram
         struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
         struct top_pen label = pen;
         pen.x += top_pane_name_width(model);
-        draw_row(model, box, top, 0, 1, &pen);
+        draw_row(model, top, 0, 1, &pen);
 
         label.x--; /* It begins in the margin, and covers the oldest columns. */
         top_pen_text(&label, TOP_DIM, " commits/s ");

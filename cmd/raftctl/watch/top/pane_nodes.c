@@ -127,6 +127,8 @@ static void draw_timer(const struct raft_view *view, const struct raft_view_node
     }
 }
 
+constexpr int BUSY_PERCENT = 10; /* of one core; the page of a node shows a lower load too */
+
 /* These follow the columns, and are laid out like them. */
 static const char usage_titles[] = " uptime    CPU    memory ";
 
@@ -152,7 +154,14 @@ static bool shows_usage(const struct top_model *model, const struct top_box *box
 static void draw_usage(const struct top_model *model, const struct raft_view_node *node,
                        struct top_pen *pen)
 {
-    struct top_usage_text text = top_usage_text(&model->usage[node->slot]);
+    const struct top_usage *usage = &model->usage[node->slot];
+    struct top_usage_text text = top_usage_text(usage);
+
+    /* The kernel counts in ticks of 10 ms, so the figure of an idle node changes every second. */
+    if (usage->state == TOP_USAGE_WITH_LOAD && usage->load < BUSY_PERCENT) {
+        raft_text_format(text.cpu, sizeof text.cpu, "<%d%%", BUSY_PERCENT);
+    }
+
     top_pen_format(pen, raft_view_is_up(node) ? TOP_PLAIN : TOP_DIM, "%8s%7s%10s", text.uptime,
                    text.cpu, text.memory);
 }

@@ -15,7 +15,7 @@
 #include "top/panes.h"
 #include "top/words.h"
 
-enum { SIMULATED_COLUMN_MS = 5, ZOOM_MAX = 4 };
+enum { SIMULATED_COLUMN_MS = 5 };
 enum { LEGEND_EXTRA = 4 }; /* An item of the legend has a name, a symbol and three blanks. */
 
 static int count_columns(const struct top_model *model, const struct top_box *box)
@@ -23,19 +23,10 @@ static int count_columns(const struct top_model *model, const struct top_box *bo
     return MAX(0, box->width - 2 * TOP_PANE_MARGIN - top_pane_name_width(model));
 }
 
-uint64_t top_pane_column_ns(const struct top_model *model, const struct top_box *box)
+/* A simulation runs in steps. Otherwise a column is that of the commits. */
+static uint64_t measure_column_ns(const struct top_model *model)
 {
-    if (model->simulated) { /* It runs in steps. */
-        return (uint64_t)SIMULATED_COLUMN_MS * NS_PER_MS;
-    }
-
-    uint64_t longest = (uint64_t)TOP_RATES_MS * NS_PER_MS;
-    uint64_t length = longest / ZOOM_MAX;
-    uint64_t age = model->timeline.end - model->timeline.begin;
-    while (length < longest && length * (uint64_t)count_columns(model, box) < age) {
-        length *= 2;
-    }
-    return length;
+    return (uint64_t)(model->simulated ? SIMULATED_COLUMN_MS : TOP_RATES_MS) * NS_PER_MS;
 }
 
 enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age,
@@ -69,18 +60,19 @@ static uint32_t choose_rune(const struct top_frame *frame, enum raft_timeline_st
     return frame->utf8 ? top_roles[state].rune : (uint32_t)raft_narrator_states[state].line;
 }
 
-/* Draws columns of one state. Returns true if they show its name. */
+/* Draws columns of one state. Returns true if they show its name. It stands at their end, so that
+ * the name of the present role does not move. */
 static bool draw_stretch(enum raft_timeline_state state, int columns, struct top_pen *pen)
 {
     const struct top_role *role = &top_roles[state];
-    int after = columns - 1 - (int)strlen(raft_narrator_states[state].name);
-    bool has_name = after > 0 && state != RAFT_TIMELINE_UNKNOWN; /* with its line on both sides */
+    int before = columns - 1 - (int)strlen(raft_narrator_states[state].name);
+    bool has_name = before > 0 && state != RAFT_TIMELINE_UNKNOWN; /* with its line on both sides */
     uint8_t style = state == RAFT_TIMELINE_FOLLOWER ? TOP_DIM : role->style;
     uint32_t rune = choose_rune(pen->frame, state);
 
-    top_pen_rune(pen, style, rune);
+    top_pen_repeat(pen, style, rune, has_name ? before : columns - 1);
     top_pen_text(pen, style, has_name ? raft_narrator_states[state].name : "");
-    top_pen_repeat(pen, style, rune, has_name ? after : columns - 1);
+    top_pen_rune(pen, style, rune);
     return has_name;
 }
 
@@ -180,7 +172,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
     char title[64] = "Roles, last ";
-    uint64_t length = top_pane_column_ns(model, box);
+    uint64_t length = measure_column_ns(model);
     uint64_t us = (uint64_t)count_columns(model, box) * length / NS_PER_US;
     raft_text_append(title, sizeof title, "%s", raft_duration_show(us, RAFT_DURATION_WHOLE).text);
 

@@ -61,10 +61,6 @@ uint32_t top_pane_roles_legend(uint32_t states, struct top_pen *pen);
 /* Draws the nodes of a tiny screen, without a border. */
 top_pane_function top_pane_node_lines;
 
-/* Returns the time of a column of the roles and the commits, in ns. A young cluster has shorter
- * ones, so that it fills the pane. */
-uint64_t top_pane_column_ns(const struct top_model *model, const struct top_box *box);
-
 /* Returns a node's role in a column of this length; age 0 is the newest. */
 enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age,
                                           uint64_t length);

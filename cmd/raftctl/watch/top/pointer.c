@@ -29,7 +29,9 @@ static void click_panes(struct top_model *model, const struct top_frame *frame,
     top_layout_make(model, frame->width, frame->height, &layout);
 
     for (uint32_t i = 0; i < TOP_PANE_COUNT; i++) {
-        const struct top_box *box = &layout.boxes[i];
+        struct top_box *box = &layout.boxes[i];
+        box->rows += box->lent_rows;
+
         int row = mouse->y - box->y - 1;
         if (mouse->x >= box->x && mouse->x < box->x + box->width && row >= 0 &&
             row < box->rows - TOP_BORDER_ROWS) {

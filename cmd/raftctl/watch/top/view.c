@@ -25,16 +25,21 @@ static void draw_panes(const struct top_model *model, struct top_frame *frame,
         [TOP_PANE_COMMITS] = top_pane_commits,   [TOP_PANE_FAILOVERS] = top_pane_failovers,
     };
 
-    for (uint32_t i = 0; i < TOP_PANE_COUNT; i++) {
-        struct top_box box = layout->boxes[i];
-        box.y += rows;
-        if (box.rows > 0) {
-            panes[i](model, frame, &box);
-        }
-    }
+    /* From the top down, because a pane may cover the lower border of another one (layout.h). */
+    for (int y = 0; y < layout->end; y++) {
+        for (uint32_t i = 0; i < TOP_PANE_COUNT; i++) {
+            struct top_box box = layout->boxes[i];
+            if (box.rows == 0 || box.y != y) {
+                continue;
+            }
 
-    if (layout->boxes[TOP_PANE_COMMITS].rows == 0 && layout->boxes[TOP_PANE_ROLES].rows > 0) {
-        top_pane_commits_line(model, frame, &layout->boxes[TOP_PANE_ROLES]);
+            box.y += rows;
+            box.rows += box.lent_rows;
+            panes[i](model, frame, &box);
+            if (i == TOP_PANE_ROLES && layout->boxes[TOP_PANE_COMMITS].rows == 0) {
+                top_pane_commits_line(model, frame, &box);
+            }
+        }
     }
 }
 

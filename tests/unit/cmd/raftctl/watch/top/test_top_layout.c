@@ -2,6 +2,7 @@
  *
  * The places of the panes, and the keys that enlarge and hide them.
  */
+#include "base/text.h"
 #include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 static const struct {
@@ -55,21 +56,69 @@ static void nothing_that_the_cluster_does_moves_a_pane(void **state)
     }
 }
 
-static void one_more_member_moves_no_pane_of_a_high_screen(void **state)
+/* Lists the upper left corner and the title of each pane, as the screen shows them. */
+static void list_titles(int width, int height, char *list, size_t bytes)
+{
+    static const char *const titles[] = {"+ Nodes ", "+ O Roles", "+ L Logs",     "+ T Events",
+                                         "+ V ",     "+ P Comm",  "+ F Failovers"};
+    char *screen = tf_draw(width, height);
+    list[0] = '\0';
+    for (size_t i = 0; i < sizeof titles / sizeof titles[0]; i++) {
+        const char *title = strstr(screen, titles[i]);
+        int x = 0;
+        int y = 0;
+        for (const char *at = screen; title != nullptr && at < title; at++) {
+            x = *at == '\n' ? 0 : x + 1;
+            y += *at == '\n' ? 1 : 0;
+        }
+        raft_text_append(list, bytes, "%s at %d,%d ", titles[i], x, y);
+    }
+    free(screen);
+}
+
+static void one_more_member_moves_no_pane(void **state)
 {
     (void)state;
-    static const int high[][2] = {{100, 30}, {120, 36}, {120, 40}, {160, 48}, {200, 50}};
+    static const int widths[] = {60, 80, 100, 120, 160, 200};
     for (uint32_t nodes = 3; nodes <= 7; nodes += 2) {
-        for (size_t i = 0; i < sizeof high / sizeof high[0]; i++) {
-            struct top_layout layouts[2];
-            for (uint32_t more = 0; more < 2; more++) {
-                tf_begin(nodes + more);
-                tf_update();
-                top_layout_make(&tf_model, high[i][0], high[i][1], &layouts[more]);
+        for (size_t i = 0; i < sizeof widths / sizeof widths[0]; i++) {
+            for (int height = 14; height <= 50; height++) {
+                char lists[2][256];
+                for (uint32_t more = 0; more < 2; more++) {
+                    tf_begin(nodes + more);
+                    tf_update();
+                    list_titles(widths[i], height, lists[more], sizeof lists[more]);
+                }
+                assert_string_equal(lists[0], lists[1]);
             }
-            assert_memory_equal(layouts[0].boxes, layouts[1].boxes, sizeof layouts[0].boxes);
         }
     }
+}
+
+static void a_sixth_node_has_its_three_rows_at_80x24(void **state)
+{
+    (void)state;
+    tf_begin(6);
+    tf_logs(80, 24);
+    tf_history();
+    tf_update();
+    tf_expect(80, 24, "|   n6   follower ", true);
+    tf_expect(80, 24, "\n| n6 ..", true);
+    tf_expect(80, 24, "|| n6 ", true);
+    tf_expect(80, 24, "\n+ T Events ---", true);
+}
+
+/* The axis once grew with the age of the cluster, and the names moved with their lines. */
+static void the_roles_of_a_young_cluster_keep_their_axis_and_names(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_history();
+    tf_update();
+    tf_expect(80, 24, "==leader= ||", true);
+
+    tf_model.timeline.begin = tf_model.timeline.end - TF_SECOND;
+    tf_expect(80, 24, " Roles, last 16 s ", true);
 }
 
 static void the_ring_gets_the_room_of_panes_that_would_only_say_ok(void **state)
@@ -200,7 +249,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_that_the_cluster_does_moves_a_pane),
-        cmocka_unit_test(one_more_member_moves_no_pane_of_a_high_screen),
+        cmocka_unit_test(one_more_member_moves_no_pane),
+        cmocka_unit_test(a_sixth_node_has_its_three_rows_at_80x24),
+        cmocka_unit_test(the_roles_of_a_young_cluster_keep_their_axis_and_names),
         cmocka_unit_test(the_ring_gets_the_room_of_panes_that_would_only_say_ok),
         cmocka_unit_test(the_next_timer_is_named_only_in_a_race),
         cmocka_unit_test(one_key_enlarges_hides_and_shows_a_pane),

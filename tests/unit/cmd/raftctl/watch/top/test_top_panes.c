@@ -419,8 +419,8 @@ static void a_kill_shows_as_a_time_and_a_dip(void **state)
     check_shown(80, "  ##  #  ||   612 ms  n2 down, n3 elected ", true);
     check_shown(80, "  ## ##  ||", true);
     check_shown(60, "  ## -# -+", true);
-    tf_model.timeline.begin = tf_model.timeline.end; /* A young cluster has wider columns. */
-    check_shown(80, "  ########    ########  ", true);
+    tf_model.timeline.begin = tf_model.timeline.end; /* The axis does not depend on the age. */
+    check_shown(80, "  ## ##  ||", true);
     tf_model.name[7] = '\0';
     tf_cut(2, 3, 1);
     tf_cut(2, 4, 1);
@@ -459,6 +459,12 @@ static void a_wide_screen_shows_the_load_between_two_samples_of_a_process(void *
 
     top_usage_add(usage, 8, 5000, &(struct raft_process_usage){1000, 900000, 300 << 20});
     check_shown(160, "1s      -   300 MiB", true);
+
+    /* An idle node is charged a tick in some seconds, and none in others. */
+    top_usage_add(usage, 8, 6000, &(struct raft_process_usage){2000, 910000, 300 << 20});
+    check_shown(160, "2s   <10%   300 MiB", true);
+    top_usage_add(usage, 8, 7000, &(struct raft_process_usage){3000, 910000, 300 << 20});
+    check_shown(160, "3s   <10%   300 MiB", true);
 }
 
 static int finish(void **state)
