@@ -300,6 +300,7 @@ static void take_role(struct raft_reading_node *node, const struct raft_shm_even
     state->is_replaced = false;
     state->lacks_majority = false;
     state->is_unsure = false;
+    state->step_down = 0;
     set_role(node, raft_reading_role_of(event->role.to, RAFT_SUBSTATE_VOTING), event->role.term);
 }
 
@@ -399,12 +400,46 @@ static bool shows_members(const struct raft_reading *reading, uint64_t code)
     return code == RAFT_TRACE_CONFIG_ADOPTED || code == RAFT_TRACE_CONFIG_DROPPED;
 }
 
+/* Do faults or absent nodes keep this node from a majority? */
+static bool is_without_majority(const struct raft_reading *reading,
+                                const struct raft_reading_node *node)
+{
+    struct raft_reach reach;
+    if (!raft_reading_reach(reading, node, &reach)) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i < reach.members.count; i++) {
+        const struct raft_reading_node *member =
+            raft_reading_find(reading, reach.members.members[i].id);
+        if (member == nullptr || raft_reading_runs(&member->state)) {
+            raft_reach_enable(&reach, reach.members.members[i].id);
+        }
+    }
+    return !raft_reach_has_majority(&reach, node->id);
+}
+
+/* A leader that was stopped has heard no majority, but the others may have answered all the time.
+ */
+static uint32_t find_step_down(const struct raft_reading *reading,
+                               const struct raft_reading_node *node, uint32_t reported)
+{
+    if (reported != RAFT_STEP_DOWN_QUORUM || !node->state.was_stopped) {
+        return reported;
+    }
+    return is_without_majority(reading, node) ? reported : RAFT_READING_OWN_TIME;
+}
+
 /* A trace comes before the event that shows the new term. Substates in between have the old one. */
 static void take_trace(const struct raft_reading *reading, struct raft_reading_node *node,
                        const struct raft_shm_event *event)
 {
     struct raft_reading_state *state = &node->state;
     uint64_t code = event->trace.code;
+    if (code == RAFT_TRACE_WON) {
+        state->was_stopped = false;
+    }
+
     if (code == RAFT_TRACE_ELECTION_STARTED && raft_reading_is_candidate(state)) {
         struct raft_reading_state after = *state;
         (void)raft_reading_apply_act(&after, event); /* This trace is always an act. */
@@ -417,6 +452,8 @@ static void take_trace(const struct raft_reading *reading, struct raft_reading_n
         state->traced_term = event->trace.term;
         state->vote = (raft_id)event->trace.peer;
         state->vote_term = event->trace.term;
+    } else if (code == RAFT_TRACE_STEPPED_DOWN) {
+        state->step_down = 1 + find_step_down(reading, node, (uint32_t)event->trace.step_down);
     } else if (shows_members(reading, code)) {
         node->members = raft_shm_members_of(event);
     }
@@ -465,6 +502,7 @@ static void take_process(const struct raft_reading *reading, struct raft_reading
     if (process != RAFT_SHM_PROCESS_STOPPING || raft_reading_runs(state)) {
         state->process = process;
     }
+    state->was_stopped |= process == RAFT_SHM_PROCESS_PAUSED;
 }
 
 /* The event says that a leader has lost its majority, may have lost it, or has one again. */
@@ -503,13 +541,23 @@ static void take_cluster(struct raft_reading *reading, struct raft_reading_node 
     }
 }
 
-/* A freeze of the whole cluster stops its clock, so it keeps no node from its work. */
+void raft_reading_note_freeze(struct raft_reading *reading, raft_id id)
+{
+    ensure_node(reading, id)->state.was_stopped = true;
+}
+
+/* A freeze of the whole cluster stops its clock, so it keeps no node from its work. But `step` can
+ * then end a node's timer while its messages wait. */
 static void take_freeze(struct raft_reading *reading, const struct raft_shm_event *event)
 {
     bool is_of_all = event->freeze.slots == 0;
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
         struct raft_reading_node *node = &reading->nodes[i];
         bool is_named = !is_of_all && raft_sides_has(&event->data.nodes, node->id);
+        if (event->freeze.state == RAFT_SHM_FROZEN && (is_named || is_of_all)) {
+            node->state.was_stopped = true;
+        }
+
         if (event->freeze.state == RAFT_SHM_FROZEN && is_named) {
             node->state.is_frozen = true;
         } else if (event->freeze.state == RAFT_SHM_THAWED && (is_named || is_of_all)) {
@@ -621,6 +669,10 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
         raft_cuts_of_event(event, &reading->cuts);
     } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
         take_freeze(reading, event);
+    } else if (raft_shm_is_freezing_hit(event)) {
+        for (uint32_t i = 0; i < reading->nodes_count; i++) {
+            reading->nodes[i].state.was_stopped = true;
+        }
     } else if (change == RAFT_SHM_CHANGE_SUSPENDED) {
         take_suspend(reading, event);
     } else if (change == RAFT_SHM_CHANGE_BEGUN) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the events of a run say about each node: its process, role, term and vote, why it campaigns,
- * the members, and the cut links. This is the only place that decides them from events, and the
- * only one that says what a split vote is.
+ * What the events of a run say about each node: its process, role, term and vote, why it campaigns
+ * or steps down, the members, and the cut links. This is the only place that decides them from
+ * events, and the only one that says what a split vote is.
  *
  * After each event, every node has its `state` and the one `before`. The timeline, the failovers,
  * the elections and the conditions of `wait` collect these changes.
@@ -42,6 +42,10 @@ struct raft_trigger {
     uint64_t next_ms;    /* the time that `next` had left */
 };
 
+/* Replaces RAFT_STEP_DOWN_QUORUM if the leader was stopped or its clock has jumped. The others may
+ * then have answered all of its heartbeats. */
+enum { RAFT_READING_OWN_TIME = 64 };
+
 struct raft_reading_state {
     enum raft_shm_process process; /* NONE = not known, so it may run; BACKOFF is DOWN */
     enum raft_reading_role role;   /* a pause keeps it; UNKNOWN while the node is down */
@@ -57,7 +61,10 @@ struct raft_reading_state {
     bool is_unsure;      /* a leader, and an event has said that this is not known */
     struct raft_trigger trigger; /* of its next request; after that, `before` has it */
     raft_time commanded_until;   /* an earlier timeout is the effect of `campaign` */
-    bool needs_no_votes;         /* a leader of an application: it leads even if it is replaced */
+    bool was_stopped;            /* it was paused or frozen since it last won */
+    uint32_t
+        step_down; /* 1 + the reason for its next role; after that, `before` has it. 0 = none */
+    bool needs_no_votes; /* a leader of an application: it leads even if it is replaced */
 };
 
 struct raft_reading_node {
@@ -101,6 +108,9 @@ void raft_reading_begin(struct raft_reading *reading, const struct raft_view *vi
 
 /* Events come in the order of seq. */
 void raft_reading_event(struct raft_reading *reading, const struct raft_shm_event *event);
+
+/* The node is frozen, although no event says so. */
+void raft_reading_note_freeze(struct raft_reading *reading, raft_id id);
 
 /* Converts a cluster time to "waking time", which stands still while the machine is suspended. The
  * time must not precede the last suspend but one. */

@@ -3,9 +3,52 @@
 #include "view/reading_acts.h"
 
 #include "raft/effect.h"
+#include "raft/vote_refusal.h"
 
 /* `campaign` only ends the timer, so its effect arrives as an ordinary timeout within this time. */
 constexpr raft_time CAMPAIGN_US = 1000000;
+
+static void add_refusal(const struct raft_reading *reading, const struct raft_shm_event *event,
+                        struct raft_reading_answer *answer)
+{
+    struct raft_refused_vote refusal;
+    if (!raft_shm_read_refusal(event, &refusal)) {
+        answer->term = raft_refusal_request_term(event->trace.refusal);
+        return;
+    }
+
+    answer->term = refusal.facts.term;
+    answer->has_reason = true;
+    answer->reason = refusal.reason;
+    answer->heard = refusal.heard;
+    answer->voter_log = refusal.facts.voter_log;
+    answer->candidate_log = refusal.facts.candidate_log;
+
+    /* The refusals of old runs have no facts. */
+    answer->leads = refusal.facts.leads != 0 ||
+                    raft_reading_find(reading, answer->voter)->state.role == RAFT_READING_LEADER;
+}
+
+struct raft_reading_answer raft_reading_answer_of(const struct raft_reading *reading,
+                                                  const struct raft_shm_event *event)
+{
+    uint64_t code = event->trace.code;
+    raft_id peer = (raft_id)event->trace.peer;
+    bool has_arrived = code == RAFT_TRACE_VOTE_RECEIVED || code == RAFT_TRACE_VOTE_DENIED;
+    struct raft_reading_answer answer = {.voter = has_arrived ? peer : event->node,
+                                         .candidate = has_arrived ? event->node : peer,
+                                         .is_pre = event->trace.is_pre,
+                                         .is_granted = code == RAFT_TRACE_VOTE_GRANTED ||
+                                                       code == RAFT_TRACE_VOTE_RECEIVED,
+                                         .has_arrived = has_arrived};
+
+    if (code == RAFT_TRACE_VOTE_GRANTED) {
+        answer.term = event->trace.term;
+    } else if (code == RAFT_TRACE_VOTE_REFUSED) {
+        add_refusal(reading, event, &answer);
+    }
+    return answer;
+}
 
 static void set_vote(struct raft_reading_state *state, raft_id candidate, raft_term term)
 {

@@ -582,7 +582,7 @@ static void note_deposal(struct raft_succession *succession, const struct step *
     } else if (sees_term) {
         deposal->by = (struct raft_leadership){(raft_id)event->trace.peer, term};
     } else if (is_trace(event, RAFT_TRACE_STEPPED_DOWN) && !step->reading->is_inferred) {
-        deposal->step_down = 1 + (uint32_t)event->trace.step_down;
+        deposal->step_down = step->leader->state.step_down;
     }
 }
 

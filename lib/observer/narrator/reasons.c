@@ -412,7 +412,7 @@ const char *raft_reasons_step_down(uint64_t reason)
         [RAFT_STEP_DOWN_DISK] = "Its disk is full.",
         [RAFT_STEP_DOWN_REMOVED] = "It is no longer a voter.",
         [RAFT_STEP_DOWN_DISK_HANGS] = "Its disk is not responding."};
-    if (reason == 1 + RAFT_REASONS_OWN_TIME) {
+    if (reason == 1 + RAFT_READING_OWN_TIME) {
         return "By its own clock, it has not heard from a majority in time.";
     }
     /* `reason` is 1 + the enum value. For 0 (not known) the subtraction wraps around. */

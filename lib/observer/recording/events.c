@@ -268,10 +268,8 @@ static void record_leader_step(struct raft_recording *recording, const struct ra
     raft_recording_set_node(recording, node->id, role, term, vote);
     raft_steps_mark_end(recording);
 
-    /* Traces have stored these for this one step. */
-    struct raft_recording_info *info = raft_recording_info(recording, node->id);
-    info->step_down = 0;
-    info->append_receiver = 0;
+    /* A trace has stored it for this one step. */
+    raft_recording_info(recording, node->id)->append_receiver = 0;
 }
 
 /* Records the role of a node whose votes are seen. It makes a step only if a leader steps down, or
@@ -292,10 +290,11 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
     }
 
     if (role != RAFT_SCENE_LEADER && node->role == RAFT_SCENE_LEADER) {
-        struct raft_fact leave = {.kind = RAFT_FACT_LEAVE,
-                                  .node = node->id,
-                                  .term = node->term,
-                                  .step_down = info->step_down};
+        struct raft_fact leave = {
+            .kind = RAFT_FACT_LEAVE,
+            .node = node->id,
+            .term = node->term,
+            .step_down = raft_reading_find(&recording->reading, node->id)->before.step_down};
 
         /* A program or server reports no reason, so its higher term stands for one. */
         if (term > node->term && !raft_scene_is_own(node)) {
@@ -552,7 +551,6 @@ static void record_process(struct raft_recording *recording, const struct raft_s
         record_process_step(recording, &fact,
                             raft_recording_role_of(read_state(recording, event)->role));
     } else if (process == RAFT_SHM_PROCESS_PAUSED) {
-        raft_recording_info(recording, node->id)->was_stopped = true;
         fact.process = RAFT_FACT_PAUSED;
         record_process_step(recording, &fact, RAFT_SCENE_PAUSED);
     } else if (raft_shm_has_ended(event)) {

@@ -65,6 +65,9 @@ enum raft_fact_device {
     RAFT_FACT_CLOCK_FAULT
 };
 
+/* The `refusal` of a program that does not say why it refuses. */
+constexpr uint64_t RAFT_FACT_NO_REASON = UINT64_C(1) << 32;
+
 /* The meaning of each union depends on the kind. Code for all kinds uses the first member. */
 struct raft_fact {
     enum raft_fact_kind kind;

@@ -135,7 +135,6 @@ struct raft_recording_info {
     bool is_pre_voting;        /* it asks for pre-votes */
     bool has_member_event;     /* of a server: only such events change its membership from now on */
     bool may_lack_vote;        /* it has lost its data, and has not been seen to vote since */
-    bool was_stopped;          /* it was paused or frozen since it last won */
     const char *disk;          /* see raft_recording_disk() */
     struct raft_last committed; /* the last entry that it has ever known as committed */
     raft_term voted;            /* the last term in which a step has told its vote */
@@ -146,7 +145,6 @@ struct raft_recording_info {
     struct raft_config config;  /* its members; count 0 = not known */
     uint64_t record;            /* number of the last record from its ring of messages */
     raft_index acked;           /* it has acknowledged this entry, which the scene lacked; or 0 */
-    uint64_t step_down;         /* 1 + the reason for its last step down; 0 = none */
     struct raft_recording_peer {
         raft_id id;        /* 0 = this element is unused */
         raft_index commit; /* the last commit index sent to the peer */

@@ -46,7 +46,11 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     if (!is_frozen) {
         recording->hit = 0;
     }
-    raft_recording_info(recording, id)->was_stopped = true;
+
+    /* The simulator has no event for a freeze. */
+    if (is_frozen && recording->is_simulated) {
+        raft_reading_note_freeze(&recording->reading, id);
+    }
 
     if (is_frozen && !recording->is_simulated && recording->hit == 0 &&
         raft_steps_are_starts(recording)) {

@@ -6,17 +6,16 @@
  * "fact", one act of a node (fact.h). Facts that readers see in one sentence form a "step". The
  * "scene" is the state of all nodes, and a node's "info" is what else is remembered about it.
  *
- * Some traces precede their act: the reading keeps the trigger of a request for votes, and the info
- * the reason for a step down.
+ * Some traces precede their act: the reading keeps the trigger of a request for votes, and the
+ * reason for a step down. It also decodes the answers of the voters.
  */
 #include <sys/param.h>
 
-#include "narrator/reasons.h"
 #include "raft/config.h"
 #include "raft/effect.h"
 #include "recording/internal.h"
 #include "shm/event_fields.h"
-#include "shm/timers.h"
+#include "view/reading_acts.h"
 
 #define REFUSAL(reason) (1 + RAFT_VOTE_REASON_##reason) /* for fact->refusal, where 0 = yes */
 
@@ -145,10 +144,6 @@ static void record_answer(struct raft_recording *recording, struct raft_fact *an
         answer->logs = compare_logs(answer, voter, candidate);
     }
 
-    /* The refusal of a leader has a different reason, so it must not share a step. */
-    bool leads = voter->role == RAFT_SCENE_LEADER && answer->refusal == REFUSAL(LEADER);
-    answer->refusing_leader = leads ? voter->id : 0;
-
     raft_steps_record(recording, answer, nullptr);
     answer->is_recorded = true;
 }
@@ -179,26 +174,32 @@ static void record_equal_answers(struct raft_recording *recording, const struct 
     }
 }
 
-static struct raft_fact decode_answer(const struct raft_recording *recording,
-                                      const struct raft_shm_event *event)
+static struct raft_fact make_answer(const struct raft_recording *recording,
+                                    const struct raft_reading_answer *read)
 {
     struct raft_fact answer = {.kind = RAFT_FACT_ANSWER,
-                               .is_pre = event->trace.is_pre,
-                               .node = event->node,
-                               .peer = (raft_id)event->trace.peer};
-
-    if (event->trace.code == RAFT_TRACE_VOTE_GRANTED) {
-        answer.term = event->trace.term;
+                               .is_pre = read->is_pre,
+                               .node = read->voter,
+                               .peer = read->candidate,
+                               .term = read->term};
+    if (read->is_granted) {
         return answer;
     }
 
-    answer.refusal = 1 + (uint64_t)raft_shm_vote_reason(event);
-    answer.leader_heard = raft_shm_leader_heard(event);
+    answer.refusal = read->has_reason ? 1 + (uint64_t)read->reason : RAFT_FACT_NO_REASON;
+    answer.leader_heard = read->heard;
 
-    /* A refusal does not name its term, so it gets that of the candidate, or else of the voter. */
-    const struct raft_scene_node *candidate = find_candidate(recording, answer.peer);
-    const struct raft_scene_node *voter = raft_scene_find(&recording->present, answer.node);
-    answer.term = candidate != nullptr ? candidate->term : voter->term;
+    /* The refusal of a leader has a different reason, so it must not share a step. */
+    if (read->leads && answer.refusal == REFUSAL(LEADER)) {
+        answer.refusing_leader = read->voter;
+    }
+
+    /* A refusal that names no term gets that of the candidate, or else of the voter. */
+    if (read->term == 0) {
+        const struct raft_scene_node *candidate = find_candidate(recording, answer.peer);
+        const struct raft_scene_node *voter = raft_scene_find(&recording->present, answer.node);
+        answer.term = candidate != nullptr ? candidate->term : voter->term;
+    }
     return answer;
 }
 
@@ -224,7 +225,8 @@ static bool repeats(const struct raft_fact *answer, const struct raft_fact *earl
  * recorded after all if an equal answer of another voter is, so that the sentence names both. */
 static void handle_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_fact answer = decode_answer(recording, event);
+    const struct raft_reading_answer read = raft_reading_answer_of(&recording->reading, event);
+    const struct raft_fact answer = make_answer(recording, &read);
     const struct raft_scene_node *voter = raft_scene_find(&recording->present, answer.node);
     struct raft_recording_info *info = raft_recording_info(recording, answer.node);
 
@@ -295,10 +297,11 @@ static bool is_split(const struct raft_scene *scene, raft_term term)
 /* Records that an answer has reached the candidate. Reports a split vote once in each term. */
 static void count_vote(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    raft_term term = raft_scene_find(&recording->present, event->node)->term;
+    const struct raft_reading_answer answer = raft_reading_answer_of(&recording->reading, event);
+    raft_term term = raft_scene_find(&recording->present, answer.candidate)->term;
     const struct raft_fact split = {.kind = RAFT_FACT_SPLIT, .term = term};
 
-    if (event->trace.is_pre) {
+    if (answer.is_pre) {
         return;
     }
 
@@ -308,8 +311,8 @@ static void count_vote(struct raft_recording *recording, const struct raft_shm_e
         raft_steps_add(recording, &split);
     }
 
-    if (event->trace.code == RAFT_TRACE_VOTE_RECEIVED) {
-        raft_recording_set(recording, RAFT_RECORDING_VOTES, event->node, event->trace.peer);
+    if (answer.is_granted) {
+        raft_recording_set(recording, RAFT_RECORDING_VOTES, answer.candidate, answer.voter);
         raft_steps_mark_end(recording);
     }
 }
@@ -323,7 +326,6 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
                                    .voters = event->trace.voters};
     raft_steps_add(recording, &fact);
     raft_recording_info(recording, event->node)->won = fact.term;
-    raft_recording_info(recording, event->node)->was_stopped = false;
     raft_recording_show_act(recording, event);
 
     /* No other event shows the members of restored data. */
@@ -351,9 +353,6 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
     const struct raft_fact misfit = {
         .kind = RAFT_FACT_MISFIT, .node = event->node, .peer = peer, .first = event->trace.index};
 
-    /* A leader that was paused or frozen has heard no majority, but the others may have answered
-     * all the time. */
-    bool is_own_time = event->trace.step_down == RAFT_STEP_DOWN_QUORUM && info->was_stopped;
     info->has_traces = true;
 
     switch (event->trace.code) {
@@ -382,10 +381,6 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
         break;
     case RAFT_TRACE_TERM_SEEN:
         raft_recording_set_term(recording, event->node, event->trace.term);
-        break;
-    case RAFT_TRACE_STEPPED_DOWN:
-        info->step_down =
-            1 + (is_own_time ? RAFT_REASONS_OWN_TIME : event->trace.step_down); /* 0 = none */
         break;
     case RAFT_TRACE_APPEND_REFUSED:
         raft_steps_record(recording, &misfit, nullptr);

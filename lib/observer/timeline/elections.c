@@ -19,9 +19,9 @@
 
 #include "base/array.h"
 #include "raft/config.h"
-#include "raft/vote_refusal.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
+#include "view/reading_acts.h"
 
 void raft_elections_free(struct raft_elections *elections)
 {
@@ -309,39 +309,52 @@ static void store_answer(struct raft_candidacy *candidacy, const struct raft_ans
     stored->is_late = is_decided;
 }
 
-/* Handles a candidate's report that an answer has reached it. */
-static void take_arrived_answer(struct raft_candidacy *own, const struct raft_shm_event *event)
+static struct raft_answered keep_answer(const struct raft_reading_answer *answer)
 {
-    bool is_pre = event->trace.is_pre;
-    bool is_granted = event->trace.code == RAFT_TRACE_VOTE_RECEIVED;
-    const struct raft_answered answer = {.voter = (raft_id)event->trace.peer,
-                                         .is_pre = is_pre,
-                                         .has_arrived = true,
-                                         .answer = is_granted ? RAFT_ANSWER_COUNTED
-                                                              : RAFT_ANSWER_REFUSED};
+    enum raft_answer granted = answer->has_arrived ? RAFT_ANSWER_COUNTED : RAFT_ANSWER_GRANTED;
+    return (struct raft_answered){.voter = answer->voter,
+                                  .is_pre = answer->is_pre,
+                                  .has_arrived = answer->has_arrived,
+                                  .has_reason = answer->has_reason,
+                                  .answer = answer->is_granted ? granted : RAFT_ANSWER_REFUSED,
+                                  .reason = answer->reason,
+                                  .leads = answer->leads,
+                                  .heard = answer->heard,
+                                  .voter_log = answer->voter_log};
+}
+
+/* Handles a candidate's report that an answer has reached it. */
+static void take_arrived_answer(struct raft_candidacy *own, const struct raft_reading *reading,
+                                const struct raft_shm_event *event)
+{
+    const struct raft_reading_answer read = raft_reading_answer_of(reading, event);
+    const struct raft_answered answer = keep_answer(&read);
 
     /* A refusal with a lower term answers an older request, and is ignored. But a program may
      * refuse without raising its term: it counts if the voter has reported it too. */
-    const struct raft_answered *reported = raft_elections_answer(own, answer.voter, is_pre);
-    if (is_granted || is_pre || event->trace.term >= own->term ||
+    const struct raft_answered *reported = raft_elections_answer(own, read.voter, read.is_pre);
+    if (read.is_granted || read.is_pre || event->trace.term >= own->term ||
         (reported != nullptr && reported->answer == RAFT_ANSWER_REFUSED)) {
         store_answer(own, &answer);
     }
 
-    if (is_granted && !is_pre) {
+    if (read.is_granted && !read.is_pre) {
         own->counted = (uint32_t)event->trace.votes;
     }
 }
 
-/* A refusal with a reason does not name the term of its request. Can it be meant for this
- * candidacy? It must be of the same round (votes or pre-votes), and its reason must fit the voter's
- * term (0 = unknown). */
-static bool can_answer(const struct raft_candidacy *candidacy, const struct raft_answered *refusal,
-                       raft_term voter_term)
+/* Can a refusal with a reason be meant for this candidacy? It must be of the same round (votes or
+ * pre-votes) and term. If it names no term, its reason must fit the voter's (0 = unknown). */
+static bool can_answer(const struct raft_candidacy *candidacy,
+                       const struct raft_reading_answer *refusal, raft_term voter_term)
 {
     bool is_in_pre_vote = !candidacy->has_requested_votes;
     if (refusal->is_pre != is_in_pre_vote) {
         return false;
+    }
+
+    if (refusal->term != 0) {
+        return refusal->term == candidacy->term;
     }
 
     if (refusal->reason == RAFT_VOTE_REASON_TERM) {
@@ -388,35 +401,22 @@ static void note_full_disk(struct raft_elections *elections, const struct raft_r
 static void take_given_answer(struct raft_elections *elections, const struct raft_reading *reading,
                               const struct raft_shm_event *event)
 {
-    struct raft_candidacy *candidate = find_last(elections, (raft_id)event->trace.peer);
-    struct raft_elections_node *voter = find_or_add_node(elections, event->node);
-    struct raft_answered answer = {.voter = event->node, .is_pre = event->trace.is_pre};
+    const struct raft_reading_answer read = raft_reading_answer_of(reading, event);
+    const struct raft_answered answer = keep_answer(&read);
 
-    if (event->trace.code == RAFT_TRACE_VOTE_GRANTED) {
-        answer.answer = RAFT_ANSWER_GRANTED;
-        store_answer_in_term(elections, (raft_id)event->trace.peer, (uint32_t)event->trace.term,
-                             &answer);
-        note_full_disk(elections, reading, voter);
-        return;
+    if (!read.has_reason) {
+        store_answer_in_term(elections, read.candidate, (uint32_t)read.term, &answer);
     }
 
-    struct raft_refused_vote refusal;
-    answer.answer = RAFT_ANSWER_REFUSED;
-    if (!raft_shm_read_refusal(event, &refusal)) {
-        uint32_t request_term = raft_refusal_request_term(event->trace.refusal);
-        store_answer_in_term(elections, (raft_id)event->trace.peer, request_term, &answer);
-        return;
+    if (read.is_granted) {
+        note_full_disk(elections, reading, find_or_add_node(elections, read.voter));
     }
 
-    answer.has_reason = true;
-    answer.reason = refusal.reason;
-    answer.leads = raft_elections_leads(elections, event->node);
-    answer.heard = refusal.heard;
-    answer.voter_log = refusal.facts.voter_log;
-
-    if (candidate != nullptr && can_answer(candidate, &answer, find_term(reading, event->node))) {
-        candidate->log = refusal.facts.candidate_log;
-        store_answer(candidate, &answer);
+    struct raft_candidacy *candidacy = find_last(elections, read.candidate);
+    if (read.has_reason && candidacy != nullptr &&
+        can_answer(candidacy, &read, find_term(reading, read.voter))) {
+        candidacy->log = read.candidate_log;
+        store_answer(candidacy, &answer);
     }
 }
 
@@ -489,6 +489,15 @@ static void take_win(struct raft_elections *elections, const struct raft_reading
     }
 }
 
+static void take_step_down(struct raft_elections *elections, const struct raft_reading *reading,
+                           raft_id id, uint64_t time)
+{
+    uint32_t reason = raft_reading_find(reading, id)->state.step_down - 1;
+    const struct raft_ending ending = {.kind = RAFT_ENDING_STEPPED_DOWN,
+                                       .reason = (enum raft_step_down_reason)reason};
+    end_or_pause(elections, reading, id, time, &ending);
+}
+
 static void take_trace(struct raft_elections *elections, const struct raft_reading *reading,
                        const struct raft_shm_event *event, uint64_t time)
 {
@@ -497,8 +506,6 @@ static void take_trace(struct raft_elections *elections, const struct raft_readi
     struct raft_candidacy *own = event->trace.code == RAFT_TRACE_VOTE_DENIED
                                      ? find_last(elections, event->node)
                                      : find_present(elections, reading, event->node);
-    struct raft_ending ending = {.kind = RAFT_ENDING_STEPPED_DOWN,
-                                 .reason = (enum raft_step_down_reason)event->trace.step_down};
 
     switch (event->trace.code) {
     case RAFT_TRACE_TIMEOUT:
@@ -517,7 +524,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_readi
     case RAFT_TRACE_VOTE_RECEIVED:
     case RAFT_TRACE_VOTE_DENIED:
         if (own != nullptr && !own->is_elected) { /* A program may count on after its win. */
-            take_arrived_answer(own, event);
+            take_arrived_answer(own, reading, event);
         }
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
@@ -533,7 +540,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_readi
         take_win(elections, reading, own, event, time);
         break;
     case RAFT_TRACE_STEPPED_DOWN:
-        end_or_pause(elections, reading, event->node, time, &ending);
+        take_step_down(elections, reading, event->node, time);
         break;
     default:
         break;

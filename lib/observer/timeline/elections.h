@@ -37,10 +37,6 @@ struct raft_answered {
     struct raft_last voter_log;   /* its end; index 0 = unknown */
 };
 
-/* Replaces RAFT_STEP_DOWN_QUORUM if the leader was stopped or its clock has jumped. The others may
- * then have answered all of its heartbeats. */
-enum { RAFT_REASONS_OWN_TIME = 64 };
-
 /* Why a candidacy or the time of a leader ended. */
 struct raft_ending {
     enum {

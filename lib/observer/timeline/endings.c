@@ -15,7 +15,7 @@ static const char *name_step_down(enum raft_step_down_reason reason)
         [RAFT_STEP_DOWN_REMOVED] = "it was no longer a voter",
         [RAFT_STEP_DOWN_ABSTAINS] = "it was not allowed to lead",
     };
-    if ((int)reason == RAFT_REASONS_OWN_TIME) {
+    if ((int)reason == RAFT_READING_OWN_TIME) {
         return "by its own clock, it had not heard from a majority in time";
     }
     return (size_t)reason < sizeof texts / sizeof texts[0] ? texts[reason] : "unknown";

@@ -145,7 +145,7 @@ static void allow_for_clock(const struct record_sim *sim, struct raft_shm_event 
     } else if (trace->trace.code == RAFT_TRACE_STEPPED_DOWN &&
                trace->trace.step_down == RAFT_STEP_DOWN_QUORUM &&
                (clock->drift != 0 || age_us <= 2 * timeout)) {
-        trace->trace.step_down = RAFT_REASONS_OWN_TIME;
+        trace->trace.step_down = RAFT_READING_OWN_TIME;
     }
 }
 

@@ -165,7 +165,7 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     struct raft_scene_group voters = raft_describe_nodes(recording);
     bool is_vote = fact->refusal == 0 && !fact->is_pre;
 
-    /* A refusal does not name its term, and a pre-vote begins none. */
+    /* Only a vote binds its voter to a term. */
     const struct raft_said_answer answer = {fact->peer, fact->is_pre, fact->refusal == 0,
                                             is_vote ? fact->term : 0};
     raft_say_answer(SAID, raft_describe_subject(&voters), answer);

@@ -169,6 +169,10 @@ static void a_refusal_is_explained(void **state)
     trace(6, RAFT_TRACE_VOTE_REFUSED, 2, RAFT_VOTE_REASON_REPAIRING, 0);
     expect_refusal(6, "it has lost entries that n2 may lack");
     trace(1, RAFT_TRACE_WON, 0, 3, 5);
+    const struct raft_shm_event lead = {
+        .type = RAFT_SHM_EVENT_ROLE, .node = 1, .role = {.to = RAFT_ROLE_LEADER, .term = 7}};
+    raft_reading_event(&reading, &lead);
+    raft_elections_event(&elections, &reading, &lead, ++time_ns);
     trace(4, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8, 0);
     trace(1, RAFT_TRACE_VOTE_REFUSED, 4, RAFT_VOTE_REASON_LEADER | UINT64_C(1) << 32, 1);
     trace(3, RAFT_TRACE_VOTE_REFUSED, 4, RAFT_VOTE_REASON_LEADER | UINT64_C(2) << 32, 1);

@@ -178,7 +178,11 @@ static void note_event(void *context, const struct raft_shm_event *event)
     other.leader.id *= event->type == RAFT_SHM_EVENT_LEADER ? FACTOR : 1;
     other.trace.peer +=
         event->type == RAFT_SHM_EVENT_TRACE ? (FACTOR - 1) * (raft_id)event->trace.peer : 0;
-    for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+
+    /* A refusal has its terms in the place of these lists. */
+    bool is_refusal =
+        event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_VOTE_REFUSED;
+    for (uint32_t i = 0; i < RAFT_NODES_MAX && !is_refusal; i++) {
         other.data.nodes.ids[i] *= FACTOR;
         other.data.network.ids[i] *= FACTOR;
     }

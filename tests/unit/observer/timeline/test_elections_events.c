@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -130,6 +131,45 @@ static void each_end_of_a_candidate_or_leader_has_its_kind_and_time(void **state
                          rows[i].has_won ? rows[i].ending : RAFT_ENDING_NONE);
         (void)forget(state);
     }
+}
+
+/* Only the recording knew that the followers of a paused leader may have answered all the time. */
+static void a_leader_that_was_paused_blames_no_majority_that_runs(void **state)
+{
+    for (int is_alone = 0; is_alone < 2; is_alone++) {
+        (void)ask(10, 1, 3);
+        win(20, 1, 3);
+        TELL(30, PROCESS, 1, .process.state = RAFT_SHM_PROCESS_PAUSED);
+        for (raft_id id = 2; id <= 3; id++) {
+            TELL(40, PROCESS, id,
+                 .process.state = is_alone ? RAFT_SHM_PROCESS_DOWN : RAFT_SHM_PROCESS_UP);
+        }
+        TELL(50, PROCESS, 1, .process.state = RAFT_SHM_PROCESS_UP);
+        TRACE(60, STEPPED_DOWN, 1, .trace.step_down = RAFT_STEP_DOWN_QUORUM);
+
+        const char *text = raft_ending_text(&elections.leader.ending);
+        assert_non_null(strstr(text, is_alone ? "lost contact" : "own clock"));
+        (void)forget(state);
+    }
+}
+
+static void a_late_refusal_is_no_answer_to_the_next_term(void **state)
+{
+    (void)state;
+    (void)ask(10, 1, 3);
+    const struct raft_candidacy *next = ask(20, 1, 4);
+    struct raft_shm_event refusal = {
+        .type = RAFT_SHM_EVENT_TRACE,
+        .node = 2,
+        .trace = {.code = RAFT_TRACE_VOTE_REFUSED, .peer = 1, .refusal = RAFT_VOTE_REASON_LOG}};
+
+    raft_shm_set_vote_facts(&refusal, &(struct raft_vote_facts){.term = 3});
+    tell(30, refusal);
+    assert_null(raft_elections_answer(next, 2, false));
+
+    raft_shm_set_vote_facts(&refusal, &(struct raft_vote_facts){.term = 4});
+    tell(40, refusal);
+    assert_non_null(raft_elections_answer(next, 2, false));
 }
 
 static void the_reports_of_voter_and_candidate_are_merged(void **state)
@@ -272,6 +312,8 @@ int main(void)
         cmocka_unit_test_teardown(only_the_first_timeout_without_a_leader_names_the_next_one,
                                   forget),
         cmocka_unit_test_teardown(each_end_of_a_candidate_or_leader_has_its_kind_and_time, forget),
+        cmocka_unit_test_teardown(a_leader_that_was_paused_blames_no_majority_that_runs, forget),
+        cmocka_unit_test_teardown(a_late_refusal_is_no_answer_to_the_next_term, forget),
         cmocka_unit_test_teardown(the_reports_of_voter_and_candidate_are_merged, forget),
         cmocka_unit_test_teardown(a_record_names_the_vote_unless_it_was_counted, forget),
         cmocka_unit_test_teardown(a_vote_is_split_only_if_rivals_share_a_majority, forget),
