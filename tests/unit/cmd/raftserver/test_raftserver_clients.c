@@ -523,6 +523,26 @@ static void probes_overrule_the_messages_after_a_while(void **state)
     end_etcd(decoder);
 }
 
+/* The long pause of the probe ran on after a change of members. So the commit index stood still for
+ * up to a second, and a report drew a gap in the commits. */
+static void a_probe_asks_as_soon_as_the_messages_end(void **state)
+{
+    static const char answer[] = "{'role':'follower','term':7,'leader':7}";
+    const struct raft_relay_decoder *decoder = begin_etcd(false);
+    (void)state;
+    show(answer);
+    respond("/status", 200, answer);
+    turn(RAFT_PROBE_CALM_MS);
+    assert_null(find_asked("/status"));
+
+    decoder->sent(connection.state, SPAN("\x16\x03")); /* TLS ends the messages too. */
+    turn(1);
+    respond("/status", 200, answer);
+    turn(RAFT_PROBE_CALM_MS);
+    assert_non_null(find_asked("/status"));
+    end_etcd(decoder);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -538,6 +558,7 @@ int main(void)
         TEST(a_raftnode_must_name_itself),
         TEST(a_message_reaches_etcd_only_where_it_fits),
         TEST(probes_overrule_the_messages_after_a_while),
+        TEST(a_probe_asks_as_soon_as_the_messages_end),
     };
     return run_each_alone(tests, COUNT(tests));
 }
