@@ -482,6 +482,7 @@ static int finish(struct chaos *chaos, int code)
 
     end_early(chaos, &ending);
     if (chaos->clients != nullptr) {
+        ending.code = chaos_judge_deferred(chaos, ending.code);
         copy_results_of_clients(chaos);
     }
 

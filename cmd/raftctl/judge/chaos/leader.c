@@ -72,6 +72,24 @@ int chaos_doubt_rivals(const struct chaos *chaos)
                     chaos_name_cluster(chaos), states, CHAOS_RIVALS_ADVICE);
 }
 
+int chaos_outwait_rivals(struct chaos *chaos, uint64_t ms)
+{
+    uint64_t end_ms = chaos_now_ms(chaos) + ms;
+    struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a former leader to step down");
+    int code = EXIT_DONE;
+
+    while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_has_rivals(chaos)) {
+        uint64_t now_ms = chaos_now_ms(chaos);
+        if (now_ms >= end_ms) {
+            break;
+        }
+
+        chaos_waiting_announce(chaos, &waiting, end_ms - now_ms);
+        code = chaos_watch(chaos);
+    }
+    return code;
+}
+
 int chaos_demand_one_leader(struct chaos *chaos)
 {
     char text[CHAOS_USER_FAULT_BYTES];
@@ -81,19 +99,9 @@ int chaos_demand_one_leader(struct chaos *chaos)
         return EXIT_DONE;
     }
 
-    uint64_t end_ms = chaos_now_ms(chaos) + chaos_leader_patience_ms(chaos);
-    struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a former leader to step down");
-    while (chaos_has_rivals(chaos)) {
-        uint64_t now_ms = chaos_now_ms(chaos);
-        if (now_ms >= end_ms) {
-            return chaos_doubt_rivals(chaos);
-        }
-
-        chaos_waiting_announce(chaos, &waiting, end_ms - now_ms);
-        int code = chaos_watch(chaos);
-        if (code != EXIT_DONE || chaos->child.signal != 0) {
-            return code;
-        }
+    int code = chaos_outwait_rivals(chaos, chaos_leader_patience_ms(chaos));
+    if (code != EXIT_DONE || chaos->child.signal != 0) {
+        return code;
     }
-    return EXIT_DONE;
+    return chaos_has_rivals(chaos) ? chaos_doubt_rivals(chaos) : EXIT_DONE;
 }

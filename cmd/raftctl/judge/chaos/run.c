@@ -357,12 +357,63 @@ static uint64_t find_zero_us(const struct chaos *chaos)
     return raft_shm_wall(chaos->call->shm) / 1000 - (raft_clock_ms() - begin_ms) * 1000;
 }
 
+/* The caller holds the lock of the clients. */
+static void accuse_of_wrong_answers(struct chaos *chaos)
+{
+    const struct chaos_answers *answers = &chaos->clients->answers;
+    char causes[CHAOS_CAUSES_BYTES];
+    chaos_causes_of_answers(chaos, answers, find_zero_us(chaos), causes);
+    chaos_accuse(chaos, chaos->wrong_text, chaos_wrong_answers.words, causes, answers->wrong_ms);
+}
+
+static void announce_wrong_answers(const struct chaos *chaos)
+{
+    say(chaos->call, "the run has failed, but continues in order to count the lost writes:");
+    for (const char *line = chaos->wrong_text; *line != 0; line += strspn(line, "\n")) {
+        int length = (int)strcspn(line, "\n");
+        say(chaos->call, "  %.*s", length, line);
+        line += length;
+    }
+}
+
+static void judge_answers(struct chaos *chaos)
+{
+    chaos->wrong =
+        chaos_answers_judge(&chaos->clients->answers, chaos->wrong_text, sizeof chaos->wrong_text);
+    chaos->judged_ms = chaos_now_ms(chaos);
+    chaos->must_judge = false;
+    if (chaos->wrong == nullptr) {
+        return;
+    }
+
+    /* Many applications lose writes by design, and their users need to know how many. */
+    if (chaos->needed != nullptr) {
+        announce_wrong_answers(chaos);
+        return;
+    }
+
+    accuse_of_wrong_answers(chaos);
+}
+
+int chaos_judge_deferred(struct chaos *chaos, int code)
+{
+    if (chaos->wrong == nullptr || check_worst(&chaos->checks) == RAFT_LIVE_BROKEN) {
+        return code;
+    }
+
+    pthread_mutex_lock(&chaos->clients->lock);
+    accuse_of_wrong_answers(chaos);
+    pthread_mutex_unlock(&chaos->clients->lock);
+
+    (void)chaos_watch(chaos); /* It saves the evidence. No other result outweighs this one. */
+    return EXIT_VIOLATED;
+}
+
 /* Gives the clients the present state of the cluster. Checks that their answers are linearizable:
  * once a second, and after the last demanded answer. */
 static void update_clients_and_judge(struct chaos *chaos)
 {
     struct chaos_clients *clients = chaos->clients;
-    char text[4096];
     pthread_mutex_lock(&clients->lock);
 
     clients->leader = chaos->call->view->leader;
@@ -380,17 +431,10 @@ static void update_clients_and_judge(struct chaos *chaos)
         (chaos->is_healed ? HEALED_ANSWER_MS : ANSWER_MS) + 2 * (uint32_t)chaos_timeout_ms(chaos);
 
     chaos->missing = chaos_answers_missing(&clients->answers);
-    if (chaos->must_judge || chaos_now_ms(chaos) - chaos->judged_ms >= JUDGE_MS ||
-        (chaos->is_healed && chaos->missing == 0)) {
-        chaos->wrong = chaos_answers_judge(&clients->answers, text, sizeof text);
-        chaos->judged_ms = chaos_now_ms(chaos);
-        chaos->must_judge = false;
-    }
-
-    if (chaos->wrong != nullptr) {
-        char causes[CHAOS_CAUSES_BYTES];
-        chaos_causes_of_answers(chaos, &clients->answers, find_zero_us(chaos), causes);
-        chaos_accuse(chaos, text, chaos_wrong_answers.words, causes, clients->answers.wrong_ms);
+    bool is_due = chaos->must_judge || chaos_now_ms(chaos) - chaos->judged_ms >= JUDGE_MS ||
+                  (chaos->is_healed && chaos->missing == 0);
+    if (is_due && chaos->wrong == nullptr) {
+        judge_answers(chaos);
     }
     pthread_mutex_unlock(&clients->lock);
 }

@@ -122,7 +122,8 @@ struct chaos {
     bool must_judge;             /* the next look checks the responses */
     bool was_frozen;             /* the cluster, at some time of the run */
     bool lacks_files;            /* no node has written a file, so crashes are left out */
-    struct raft_json *wrong;     /* the answers that are not linearizable; nullptr = none */
+    struct raft_json *wrong;     /* the first answers that are not linearizable; nullptr = none */
+    char wrong_text[4096];       /* the same in words */
     struct {
         uint64_t until_ms;                            /* when it runs again; 0 = it runs */
         uint64_t sent;                                /* its messages at counted_ms */
@@ -188,6 +189,11 @@ void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers
 /* Fails the run for what a client has seen, `ms` after the clients' start. `words` is the rule. */
 void chaos_accuse(struct chaos *chaos, const char *text, const char *words, const char *causes,
                   uint64_t ms);
+
+/* The run of an application goes on after a wrong answer, to count its lost writes. At the end,
+ * this fails it for that answer if no write was lost. Returns the exit code that replaces `code`.
+ */
+int chaos_judge_deferred(struct chaos *chaos, int code);
 
 /* Returns why the rest of a run is left out: for this exit code, or for a signal if it is 0. */
 const char *chaos_explain_end(int code);

@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "chaos/causes.h"
+#include "chaos/leader.h"
 #include "chaos/run.h"
 #include "chaos/waiting.h"
 #include "data/client_keys.h"
@@ -34,6 +35,7 @@ enum {
      * trial of the recipe allows. */
     SETTLE_MS = 4000,
     SETTLE_TIMEOUTS = 4,
+    RIVAL_TIMEOUTS = 2,  /* how long the reads wait for a former leader of an application */
     STALL_MS = 15 * 1000 /* after that, the reads end if none has decided a key for so long */
 };
 
@@ -318,6 +320,16 @@ static void start_readers(struct chaos *chaos)
 {
     struct chaos_writes *writes = chaos->writes;
     writes->round = chaos_writes_plan_reads(chaos, &writes->acked);
+
+    /* Two leaders of an application may each have writes that the other lacks. A count is exact
+     * only if all its reads go to the same one. */
+    if (chaos->needed != nullptr && chaos_has_rivals(chaos) && !writes->round.is_stale) {
+        raft_id leader = chaos->call->view->leader;
+        say(chaos->call, "several nodes still lead; reading the writes from n%u, the newest leader",
+            leader);
+        writes->round.nodes = (struct raft_target){.count = 1, .ids = {leader}};
+    }
+
     read_back_begin(&writes->round);
 
     if (chaos->app == APP_QUEUE) {
@@ -366,8 +378,18 @@ int chaos_writes_check(struct chaos *chaos)
     }
 
     client_pool_stop(&chaos->writes->pool);
+
+    /* A former leader of an application still has the writes that it is about to discard. */
+    int code = EXIT_DONE;
+    if (chaos->needed != nullptr) {
+        code = chaos_outwait_rivals(chaos, RIVAL_TIMEOUTS * chaos_timeout_ms(chaos));
+    }
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
     start_readers(chaos);
-    int code = await_readers(chaos);
+    code = await_readers(chaos);
     client_pool_stop(&chaos->writes->pool);
 
     chaos->acked = read_back_end(&chaos->writes->round);
