@@ -53,7 +53,7 @@ static void stack_pane(struct top_layout *layout, enum top_pane upper, enum top_
 
 static int count_node_rows(const struct top_model *model)
 {
-    return (int)model->view.nodes_count + TOP_BORDER_ROWS;
+    return top_pane_count_nodes(model) + TOP_BORDER_ROWS;
 }
 
 /* Clusters have an odd size, and one more node while a member is replaced. Both get the same rows.
@@ -66,7 +66,7 @@ static void plan_node_rows(const struct top_model *model, int height, int bottom
         return;
     }
 
-    if (model->view.nodes_count % 2 == 1) {
+    if (top_pane_count_nodes(model) % 2 == 1) {
         layout->node_rows++;
     }
 
@@ -367,6 +367,13 @@ static void add_enlarged(const struct top_model *model, enum top_pane pane, int 
     add_pane(layout, pane, width, bottom - layout->end);
 }
 
+/* An application has no log, so these panes would stay empty. */
+static bool is_hidden(const struct top_model *model, enum top_pane pane)
+{
+    bool is_of_log = pane == TOP_PANE_LOGS || pane == TOP_PANE_COMMITS;
+    return model->is_hidden[pane] || (is_of_log && model->needed_count > 0);
+}
+
 static void add_main(const struct top_model *model, int width, int height, int bottom,
                      struct top_layout *layout)
 {
@@ -380,7 +387,7 @@ static void add_main(const struct top_model *model, int width, int height, int b
     }
 
     for (enum top_pane pane = 0; pane < TOP_PANE_COUNT; pane++) {
-        if (model->is_hidden[pane] && pane != TOP_PANE_MESSAGES && layout->boxes[pane].rows > 0) {
+        if (is_hidden(model, pane) && pane != TOP_PANE_MESSAGES && layout->boxes[pane].rows > 0) {
             hide_pane(layout, pane);
         }
     }

@@ -17,6 +17,7 @@
 #include "state/followed_table.h"
 #include "top/actions.h"
 #include "top/fetcher.h"
+#include "top/needed.h"
 #include "top/recorder.h"
 #include "top/replay/loader.h"
 #include "top/tap.h"
@@ -42,6 +43,7 @@ struct top_live {
     bool is_draining; /* at the last read, the bar of a timer was draining */
     bool is_slow;     /* time was slowed down at the last read */
     bool was_frozen;  /* at a read since the last start in `clients` */
+    struct top_needed needed;
     struct top_tap tap;
     struct top_loader loader;
     struct top_recorder recorder;
@@ -49,15 +51,17 @@ struct top_live {
 };
 
 /* The status table does not show these settings, which cannot change during a run. */
-static bool follows_paper(const struct raft_paths *paths)
+static void read_settings(struct top_live *live, struct top_model *model)
 {
     static struct raft_spec spec;
     char path[PATH_MAX];
     char message[256];
-    raft_paths_spec(paths, path, sizeof path);
+    raft_paths_spec(&live->paths, path, sizeof path);
 
-    return raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK &&
-           !raft_spec_is_foreign(&spec) && !spec.pre_vote && !spec.check_quorum;
+    if (raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK) {
+        model->follows_paper = !raft_spec_is_foreign(&spec) && !spec.pre_vote && !spec.check_quorum;
+        top_needed_open(&live->needed, &live->paths, &spec, model);
+    }
 }
 
 /* Drops what belongs to the former run of the cluster. The main queue goes on: its commands may be
@@ -75,7 +79,9 @@ static void begin_run(struct top_live *live, struct top_model *model)
     top_actions_destroy(&live->load);
     top_actions_cancel(live->clients);
     top_model_begin_run(model);
-    model->follows_paper = follows_paper(live->table.paths);
+    top_needed_close(&live->needed);
+    model->needed_count = 0;
+    read_settings(live, model);
 }
 
 /* Follows the command `use` to another cluster, which may be stopped. */
@@ -204,6 +210,11 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
 
     live->read_ms = raft_clock_ms();
     live->is_draining = false;
+    top_needed_read(&live->needed);
+    for (uint32_t i = 0; i < live->needed.count; i++) {
+        read_usage(needs, live->needed.list[i].model);
+    }
+
     if (!read_table(live, model)) {
         char spec[PATH_MAX];
         raft_paths_spec(live->table.paths, spec, sizeof spec);
@@ -249,7 +260,7 @@ static bool has_changed(void *context)
     /* Each step is shown at once, and slow motion as smoothly as possible. */
     uint64_t gap_ms = live->is_frozen || live->is_slow ? 0 : GAP_MS;
     return raft_clock_ms() >= live->read_ms + gap_ms &&
-           (live->is_draining || has_table_changed(live));
+           (live->is_draining || has_table_changed(live) || top_needed_has_changed(&live->needed));
 }
 
 /* Is it the command of a client? A frozen cluster answers those only after a step or a thaw. */
@@ -428,6 +439,7 @@ void top_live_close(struct top_live **live)
     top_actions_destroy(&closed->clients);
     top_actions_destroy(&closed->load);
     top_fetcher_destroy(&closed->fetcher);
+    top_needed_close(&closed->needed);
     top_tap_close(&closed->tap);
     top_loader_forget(&closed->loader);
     top_recorder_close(&closed->recorder);

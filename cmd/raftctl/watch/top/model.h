@@ -117,6 +117,8 @@ struct top_model {
     char failure[TOP_CAPTION_BYTES]; /* what a checker of the simulator has found; "" = nothing */
     struct top_scene_progress scene;
     struct top_details details; /* of logs and held messages, as far as they are shown */
+    uint32_t needed_count;      /* of the clusters that an application needs (needed.h) */
+    const struct top_model *needed[RAFT_SPEC_NEEDS_MAX]; /* The source owns them. */
 
     /* The dashboard. */
     bool readonly;

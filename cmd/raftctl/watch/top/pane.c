@@ -3,6 +3,7 @@
  * panes.h describes these functions. A pen is a position for writing (frame.h). */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "top/panes.h"
 
@@ -83,6 +84,43 @@ const struct raft_view_node *top_pane_node(const struct top_model *model, const 
     return is_shown ? &model->view.nodes[place] : nullptr;
 }
 
+struct top_needed_node top_pane_needed_node(const struct top_model *model,
+                                            const struct top_box *box, int row)
+{
+    int place = row - (int)model->view.nodes_count;
+    if (place < 0 || row >= box->rows - TOP_BORDER_ROWS) {
+        return (struct top_needed_node){};
+    }
+
+    for (uint32_t i = 0; i < model->needed_count; i++) {
+        const struct raft_view *view = &model->needed[i]->view;
+        if (place < (int)view->nodes_count) {
+            return (struct top_needed_node){model->needed[i], &view->nodes[place]};
+        }
+        place -= (int)view->nodes_count;
+    }
+
+    return (struct top_needed_node){};
+}
+
+int top_pane_count_nodes(const struct top_model *model)
+{
+    uint32_t count = model->view.nodes_count;
+    for (uint32_t i = 0; i < model->needed_count; i++) {
+        count += model->needed[i]->view.nodes_count;
+    }
+
+    return (int)count;
+}
+
+void top_pane_needed_name(const struct top_model *model, const struct top_needed_node *needed,
+                          struct top_pen *pen)
+{
+    const char *need = needed->owner->name;
+    top_pen_format(pen, TOP_PLAIN, "%s/n%-*u", need,
+                   top_pane_name_width(model) - (int)strlen(need) - 2, needed->node->id);
+}
+
 void top_pane_name(const struct top_model *model, raft_id id, struct top_pen *pen)
 {
     top_pen_format(pen, id == model->selected ? TOP_BOLD : TOP_PLAIN, "n%-*u",
@@ -92,5 +130,12 @@ void top_pane_name(const struct top_model *model, raft_id id, struct top_pen *pe
 /* The width includes one blank. */
 int top_pane_name_width(const struct top_model *model)
 {
-    return snprintf(nullptr, 0, "n%u ", top_model_highest_id(model));
+    int width = snprintf(nullptr, 0, "n%u ", top_model_highest_id(model));
+    for (uint32_t i = 0; i < model->needed_count; i++) {
+        const struct top_model *needed = model->needed[i];
+        int own = snprintf(nullptr, 0, "%s/n%u ", needed->name, top_model_highest_id(needed));
+        width = MAX(width, own);
+    }
+
+    return width;
 }

@@ -407,6 +407,23 @@ static void highlight_row(struct top_pen pen)
     }
 }
 
+/* Draws a row from the role on. Of an earlier moment, only the role is known. */
+static void draw_needed_node(const struct top_model *model, const struct top_needed_node *needed,
+                             const struct top_box *box, const struct row_parts *parts,
+                             struct top_pen *pen)
+{
+    const struct raft_view_node *node = needed->node;
+    if (model->past.moment != nullptr) {
+        enum raft_timeline_state state = top_pane_needed_role_at(model, needed, 0, 1);
+        top_pen_text(pen, top_roles[state].style, raft_narrator_states[state].name);
+        return;
+    }
+
+    top_pen_field(pen, top_roles[raft_timeline_state(node)].style, top_words_role(node),
+                  ROLE_WIDTH);
+    draw_details(needed->owner, node, box, parts, pen);
+}
+
 void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
@@ -440,9 +457,19 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
         }
     }
 
-    if ((uint32_t)row < model->view.nodes_count) {
+    for (struct top_needed_node needed; (needed = top_pane_needed_node(model, box, row)).node;
+         row++) {
+        pen = top_pane_row(frame, box, row);
+        pen.x += MARKS_WIDTH;
+        top_pane_needed_name(model, &needed, &pen);
+        pen.x = role_x;
+        draw_needed_node(model, &needed, box, &parts, &pen);
+    }
+
+    if (row < top_pane_count_nodes(model)) {
         char note[48];
-        snprintf(note, sizeof note, "%d of %u, j/k scroll", row, model->view.nodes_count);
+        snprintf(note, sizeof note, "%d of %d%s", row, top_pane_count_nodes(model),
+                 row < (int)model->view.nodes_count ? ", j/k scroll" : "");
         top_pane_note(frame, box, true, note);
         return;
     }

@@ -29,22 +29,16 @@ static uint64_t measure_column_ns(const struct top_model *model)
     return (uint64_t)(model->simulated ? SIMULATED_COLUMN_MS : TOP_RATES_MS) * NS_PER_MS;
 }
 
-enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age,
-                                          uint64_t length)
+/* `end` is the time of the last column. */
+static enum raft_timeline_state find_role(const struct raft_timeline_node *node, uint64_t end,
+                                          uint32_t age, uint64_t length)
 {
-    const struct raft_timeline_node *node = raft_timeline_find(&model->timeline, id);
-    uint64_t column = model->timeline.end / length;
+    uint64_t column = end / length;
     if (node == nullptr || age > column) {
         return RAFT_TIMELINE_UNKNOWN;
     }
 
-    /* The timeline keeps only the last of the states that a node has had during one freeze. */
-    const struct raft_view_node *then = raft_view_find(&model->view, id);
-    if (age == 0 && model->past.moment != nullptr && then != nullptr) {
-        return raft_timeline_state(then);
-    }
-
-    uint64_t from = age == 0 ? model->timeline.end : (column - age) * length;
+    uint64_t from = age == 0 ? end : (column - age) * length;
     uint64_t to = from + length;
 
     /* The time before a node's first start is not shown as "down". */
@@ -53,6 +47,29 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
     }
 
     return from < to ? raft_timeline_summarize(node, from, to).state : RAFT_TIMELINE_UNKNOWN;
+}
+
+enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age,
+                                          uint64_t length)
+{
+    const struct raft_timeline_node *node = raft_timeline_find(&model->timeline, id);
+
+    /* The timeline keeps only the last of the states that a node has had during one freeze. */
+    const struct raft_view_node *then = raft_view_find(&model->view, id);
+    if (node != nullptr && age == 0 && model->past.moment != nullptr && then != nullptr) {
+        return raft_timeline_state(then);
+    }
+
+    return find_role(node, model->timeline.end, age, length);
+}
+
+enum raft_timeline_state top_pane_needed_role_at(const struct top_model *model,
+                                                 const struct top_needed_node *needed, uint32_t age,
+                                                 uint64_t length)
+{
+    /* Its history goes on after an earlier moment, so the last column has no length. */
+    return find_role(raft_timeline_find(&needed->owner->timeline, needed->node->id),
+                     model->timeline.end, age, age == 0 ? 1 : length);
 }
 
 static uint32_t choose_rune(const struct top_frame *frame, enum raft_timeline_state state)
@@ -82,16 +99,23 @@ struct shown {
     uint32_t named;
 };
 
-static void draw_node_row(const struct top_model *model, raft_id id, uint64_t length,
-                          struct top_pen *pen, struct shown *shown)
+/* The node may be the model's own one. */
+static enum raft_timeline_state find_role_of_row(const struct top_model *model,
+                                                 const struct top_needed_node *row, int age,
+                                                 uint64_t length)
+{
+    return row->owner == model ? top_pane_role_at(model, row->node->id, (uint32_t)age, length)
+                               : top_pane_needed_role_at(model, row, (uint32_t)age, length);
+}
+
+static void draw_node_row(const struct top_model *model, const struct top_needed_node *row,
+                          uint64_t length, struct top_pen *pen, struct shown *shown)
 {
     for (int columns_left = pen->end - pen->x; columns_left > 0;) {
-        enum raft_timeline_state state =
-            top_pane_role_at(model, id, (uint32_t)columns_left - 1, length);
+        enum raft_timeline_state state = find_role_of_row(model, row, columns_left - 1, length);
         int columns = 1;
         while (columns < columns_left &&
-               top_pane_role_at(model, id, (uint32_t)(columns_left - 1 - columns), length) ==
-                   state) {
+               find_role_of_row(model, row, columns_left - 1 - columns, length) == state) {
             columns++;
         }
 
@@ -185,11 +209,18 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
         struct top_pen pen = top_pane_row(frame, box, row);
         top_pane_name(model, node->id, &pen);
         struct top_pen line = pen;
-        draw_node_row(model, node->id, length, &pen, &shown);
+        draw_node_row(model, &(struct top_needed_node){model, node}, length, &pen, &shown);
 
         if (!raft_view_is_voter(node) && raft_view_is_up(node)) {
             name_non_voter(model, node, length, line);
         }
+    }
+
+    for (struct top_needed_node needed; (needed = top_pane_needed_node(model, box, row)).node;
+         row++) {
+        struct top_pen pen = top_pane_row(frame, box, row);
+        top_pane_needed_name(model, &needed, &pen);
+        draw_node_row(model, &needed, length, &pen, &shown);
     }
 
     int border = box->rows - TOP_BORDER_ROWS; /* the lower one, for the legend */

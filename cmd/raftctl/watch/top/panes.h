@@ -39,6 +39,23 @@ struct top_pen top_pane_row(struct top_frame *frame, const struct top_box *box, 
 const struct raft_view_node *top_pane_node(const struct top_model *model, const struct top_box *box,
                                            int row);
 
+/* A node of a cluster that an application needs. */
+struct top_needed_node {
+    const struct top_model *owner;
+    const struct raft_view_node *node; /* nullptr = there is none */
+};
+
+/* These follow the application's own nodes, as far as the pane has rows for them. */
+struct top_needed_node top_pane_needed_node(const struct top_model *model,
+                                            const struct top_box *box, int row);
+
+/* Returns the number of nodes, with those of the needed clusters. */
+int top_pane_count_nodes(const struct top_model *model);
+
+/* Writes "etcd/n3", as wide as top_pane_name() does. */
+void top_pane_needed_name(const struct top_model *model, const struct top_needed_node *needed,
+                          struct top_pen *pen);
+
 /* Writes "n3" and a blank, as wide as the highest id. */
 void top_pane_name(const struct top_model *model, raft_id id, struct top_pen *pen);
 int top_pane_name_width(const struct top_model *model);
@@ -64,6 +81,11 @@ top_pane_function top_pane_node_lines;
 /* Returns a node's role in a column of this length; age 0 is the newest. */
 enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id id, uint32_t age,
                                           uint64_t length);
+
+/* The same for a needed node, on the application's axis of time. */
+enum raft_timeline_state top_pane_needed_role_at(const struct top_model *model,
+                                                 const struct top_needed_node *needed, uint32_t age,
+                                                 uint64_t length);
 
 /* Returns the rows that the election needs, with the border. Its background is why each candidate
  * ran, and how that ended. */
