@@ -20,6 +20,11 @@ enum raft_shm_standing raft_view_find_standing(const struct raft_view *view, raf
         return RAFT_SHM_STANDING_ABSENT;
     }
 
+    /* If the roles cannot be seen, nothing shows that a leader is missing. */
+    if (!raft_view_can(view, RAFT_CAN_SHOW_ROLE)) {
+        return RAFT_SHM_STANDING_SERVES;
+    }
+
     /* The view keeps a leader for an election timeout after it has lost its majority. */
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     if (leader == nullptr || !raft_reach_has_majority(&reach, leader->id)) {
