@@ -97,3 +97,60 @@ example() {
   assert_line --regexp ' [1-9][0-9]* kept, 0 lost'
   wait_for healthy
 }
+
+# Prints the number of keys in a node's directory that chaos writes only once. They lie far above its other keys.
+count_new_keys() {
+  find "$RAFTCTL_HOME/data/default/$1" -name 'key[0-9]*' -printf '%f\n' | cut -c4- | sort -n |
+    awk 'NR > 1 && $1 - last > 10000 { is_new = 1 } { last = $1; count += is_new } END { print count + 0 }'
+}
+
+until_true() { until "$@"; do poll_pause; done; }
+has_new_keys() { (($(count_new_keys "$1") >= $2)); }
+
+# The nodes keep their writes in files, and never share them. The test sets their roles.
+@test "chaos goes on after a wrong answer, and counts the writes that the newest leader lacks" {
+  require_pidfd_getfd
+  cat > apart.yaml <<'END'
+needs: {etcd: {like: etcd, nodes: 1}}
+run: sleep infinity
+election_timeout_ms: 200
+probe: {command: 'cat {folder}/role', role: '(\w+)'}
+roles: {like1: leader, like2: follower}
+put: {command: 'sh {folder}/put {key} {value}', ok: stored, refused: closed}
+get: {command: 'sh {folder}/get {key}', value: '=(\d+)', missing: missing, refused: closed}
+reads: linearizable
+files:
+  role: like{id}
+  put: 'cd {folder}; grep -qx like1 role && [ ! -e full ] && echo =$2 >new$$ && mv new$$ key$1 && echo stored || echo closed'
+  get: 'cd {folder}; grep -qx like1 role && { cat key$1 2>/dev/null || echo missing; } || echo closed'
+END
+  cluster_up 2 -f apart.yaml
+  "$RAFTCTL_BIN" chaos --faults none --for 10m > chaos.txt 2>&1 3>&- &
+  chaos=$!
+  until_true has_new_keys n1 3
+  sed -i s/2/1/ "$RAFTCTL_HOME/data/default/n2/role"
+  until_true grep -q 'continues' chaos.txt
+  touch "$RAFTCTL_HOME/data/default/n1/full"
+  until_true has_new_keys n2 $(($(count_new_keys n2) + 10))
+
+  kill -TERM "$chaos"
+  wait "$chaos" || code=$?
+  run cat chaos.txt
+  assert_equal "$code" 10
+  assert_output --partial " kept, $(count_new_keys n1) lost, 0 unread"
+  raftctl allow violation
+}
+
+@test "a fault of etcd is the cause of an outage, and a report shows both clusters" {
+  up_lease
+  raftctl kill etcd/n1,etcd/n2
+  wait_for no-leader
+  raftctl start etcd/down
+  wait_for healthy
+  raftctl report page.html
+  sed -n 's/.*id="data">\(.*\)<.script>.*/\1/p' page.html > data.json
+  run -0 jq -c '[.incidents.rows[].cause], (.needs[] | [.name, .nodes[].id], ([.failures[][1]] | sort))' data.json
+  assert_line --index 0 --partial "etcd had no majority"
+  assert_line --index 1 '["etcd","n1","n2","n3"]'
+  assert_line --index 2 '["n1","n2"]'
+}

@@ -104,13 +104,17 @@ void needs_refuse_application(const struct call *call, const struct raft_spec *s
     }
 }
 
-void needs_read_timeline(struct call *needed, struct raft_timeline *timeline)
+bool needs_has_run(struct call *needed)
 {
     must(call_open(needed, true));
-    bool has_run = options_given(&needed->options, "previous")
-                       ? raft_archive_find_previous(needed->paths.data, needed->shm) != 0
-                       : needed->view != nullptr;
-    if (!has_run) {
+    return options_given(&needed->options, "previous")
+               ? raft_archive_find_previous(needed->paths.data, needed->shm) != 0
+               : needed->view != nullptr;
+}
+
+void needs_read_timeline(struct call *needed, struct raft_timeline *timeline)
+{
+    if (!needs_has_run(needed)) {
         return;
     }
 

@@ -39,6 +39,9 @@ void needs_refuse_needed(const struct call *call);
 void needs_refuse_application(const struct call *call, const struct raft_spec *spec,
                               const char *why);
 
+/* Opens a needed cluster. Returns whether it has the run that run_open() would choose. */
+bool needs_has_run(struct call *needed);
+
 /* Reads the run of a needed cluster that run_open() chooses. Without one, the timeline stays empty.
  */
 void needs_read_timeline(struct call *needed, struct raft_timeline *timeline);

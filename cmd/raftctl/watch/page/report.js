@@ -2,6 +2,9 @@
 
 const view = { from: 0, to: 1 }; // The part of the run that the lanes show, in ms.
 let allFaults = []; // Network and disk faults, freezes, kills and pauses, in the order of time.
+// The nodes of the clusters that an application needs follow its own, in the lanes and among the faults.
+const allNodes = [...data.nodes ?? [], ...(data.needs ?? []).flatMap(({ name, nodes }) => nodes.map((node) => ({ ...node, id: `${name}/${node.id}` })))];
+const listNeededFailures = () => (data.needs ?? []).flatMap(({ name, failures }) => failures.map(([ms, id, ...rest]) => [ms, `${name}/${id}`, ...rest]));
 // The sections quote all steps. The player has repeated timeouts as one, unless they may be the proof of a failure.
 const whole = films.find((one) => one.title === data.title);
 const isSafe = !data.checks?.some((check) => check.state === "broken");
@@ -63,7 +66,7 @@ const describeProof = ({ text, zero_us: zero }) => splitLines(text) +
   (zero > 0 ? `\nThese times count from ${((zero - data.zero_us) / 1e6).toFixed(3)} s on this page.` : "");
 
 function showVerdict(parent, check) {
-  add(parent, "p", `${verdictOf(films.at(-1))[0]}: ${check.name}: ${describeProof(check)}`, "bad");
+  add(parent, "p", `${verdictOf(films.at(-1))[0]}: ${ofNeed(check)}${check.name}: ${describeProof(check)}`, "bad");
   if (check.rule) add(parent, "p", `The rule: ${check.rule}.`);
   for (const message of check.messages || []) add(parent, "pre", message);
   const title = check.cause_is_proved ? "Cause" : "Usual causes";
@@ -78,7 +81,8 @@ function showVerdict(parent, check) {
 }
 
 const isUntested = (check) => check.state === "held" && check.compared === 0;
-const nameCheck = (check) => check.name.replace(/[_-]/g, " ");
+const ofNeed = (check) => check.need ? `${check.need}: ` : "";
+const nameCheck = (check) => ofNeed(check) + check.name.replace(/[_-]/g, " ");
 
 // No check has failed. Says which of them have seen too little to pass.
 function showSafety(parent) {
@@ -88,7 +92,9 @@ function showSafety(parent) {
   const untested = data.checks.filter(isUntested);
   const held = all - unknown.length - unchecked.length - untested.length;
   const isGood = held > 0 && unknown.length + unchecked.length === 0;
-  add(parent, "p", held === all ? `Safe: all ${all} invariants were checked, and no violations were found.` : `No violations found. ${held} of ${all} invariants were checked.`, isGood ? "good" : "figure");
+  // The rules of Raft say nothing about an application itself.
+  if (data.needs) add(parent, "p", `No violations found. ${held} of ${all} invariants of ${data.needs.map((need) => need.name).join(" and ")} were checked.`, "figure");
+  else add(parent, "p", held === all ? `Safe: all ${all} invariants were checked, and no violations were found.` : `No violations found. ${held} of ${all} invariants were checked.`, isGood ? "good" : "figure");
   if (unknown.length > 0) add($("coverage"), "p", `${unknown.length} of ${all} are unknown: events were overwritten, or a node was edited by hand.`);
   if (untested.length > 0) add($("coverage"), "p", `This run provided too little evidence to check ${untested.length > 1 ? "these rules" : "this rule"}: ${untested.map((check) => check.demands ?? nameCheck(check)).join("; ")}.`);
 }
@@ -106,6 +112,8 @@ function showSummary() {
   if (failed.length > 0) failed.forEach((check) => showVerdict(parent, check));
   else if (data.checks.length > 0) showSafety(parent);
   add(parent, "p", data.incidents.headline, "figure");
+  showMost(parent, data.overlaps ?? [], 3, (one) =>
+    add(parent, "p", `${one.proved ? "Overlap" : "Possible overlap"} at ${runTime(max(one.begin_ms, 0))}: ${one.text}.`, one.proved ? "bad" : ""));
   add(parent, "p", `Timing: ${data.timing || "unknown"}.`);
 
   for (const gap of data.gaps ?? []) add($("sources"), "p", gap.text);
@@ -125,7 +133,7 @@ function showConditions() {
 
 /* -- lanes: a row for each node */
 
-const laneLeft = 56;
+const laneLeft = max(56, ...allNodes.map((node) => 10 * node.id.length + 6));
 const laneWidth = () => max(300, $("lanes").clientWidth);
 const xOf = (ms) => laneLeft + (ms - view.from) / (view.to - view.from) * (laneWidth() - laneLeft - 10);
 
@@ -163,7 +171,7 @@ function drawLanes() {
   const belowFaults = belowCommands + (allFaults.length > 0 ? 22 : 0);
   const top = belowFaults + (data.outages.length > 0 ? 22 : 0);
   const commits = listCommits();
-  const bottom = top + data.nodes.length * 30 + 6;
+  const bottom = top + allNodes.length * 30 + 6;
   const height = bottom + (commits.length > 1 ? commitsHeight : 0);
   const every = markEvery();
   let out = "";
@@ -175,7 +183,7 @@ function drawLanes() {
   if (data.commands.length > 0) out += drawCommands(25);
   if (allFaults.length > 0) out += drawFaults(allFaults, belowCommands + 1);
   if (data.outages.length > 0) out += drawOutages(belowFaults + 1);
-  data.nodes.forEach((node, row) => {
+  allNodes.forEach((node, row) => {
     const y = top + row * 30 + 15;
     out += words(0, y + 5, node.id, 15, 'font-weight="600"', laneLeft - 6) + node.spans.map((span, i) => drawSpan(node, i, y)).join("");
   });
@@ -421,7 +429,7 @@ function listFreezes(steps) {
 
 // A pause or the end of a process lasts until the node has another role in the lanes.
 function describeFailure([ms, id, , text]) {
-  const spans = data.nodes.find((node) => node.id === id)?.spans ?? [];
+  const spans = allNodes.find((node) => node.id === id)?.spans ?? [];
   const [, role] = spans.find(([begin]) => begin === ms) ?? [];
   const end = spans.find((span) => span[0] > ms && span[1] !== role)?.[0] ?? null;
   return { text: `${id}: ${text}`, begin_ms: ms, end_ms: ["down", "paused"].includes(role) ? end : undefined };
@@ -488,14 +496,18 @@ if (data.nodes) {
   $("to-steps").onclick = () => { $("player").scrollIntoView(); $("next").focus({ preventScroll: true }); };
   $("to-details").onclick = () => $("report").scrollIntoView();
   const [spans, steps] = [listSpans(), listStepsOfRun()];
-  allFaults = [...data.faults, ...listFreezes(steps), ...data.failures.map(describeFailure)].sort((a, b) => a.begin_ms - b.begin_ms);
+  allFaults = [...data.faults, ...listFreezes(steps), ...[...data.failures, ...listNeededFailures()].map(describeFailure)].sort((a, b) => a.begin_ms - b.begin_ms);
   showSummary();
   showConditions();
   showCommands();
   showIncidents(steps);
   showLeaderless(spans, steps);
-  showElections(spans, steps);
-  showCharts();
+  if (data.needs) {
+    $("elections-title").hidden = true; // The nodes of an application do not vote.
+  } else {
+    showElections(spans, steps);
+    showCharts();
+  }
   showFaults();
   showChecks();
   showSituations();

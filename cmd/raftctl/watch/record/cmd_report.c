@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "children/exit_watcher.h"
 #include "notes/run.h"
 #include "output/output_file.h"
+#include "project/needs.h"
 #include "record/report.h"
 #include "recording/table.h"
 #include "shm/history.h"
@@ -60,9 +62,9 @@ const struct command command_report = {
     .run = run_report,
 };
 
-/* Adds the new events and the present state to the report, the checks and the recording. */
+/* Adds the new events and the present state to the report and the checks. */
 static void read_cluster(struct call *call, struct report *report, struct raft_view_checks *checks,
-                         struct raft_archive *archive, struct raft_recording_table *recording)
+                         struct raft_archive *archive)
 {
     struct raft_archive_item item;
     while (raft_archive_next(archive, &item)) {
@@ -76,8 +78,13 @@ static void read_cluster(struct call *call, struct report *report, struct raft_v
         raft_view_checks_read(checks, call->shm);
         call_refresh(call);
         report_sample(report, call->view, raft_shm_wall(call->shm));
-        raft_recording_table_read(recording, call->view, false);
     }
+}
+
+static void end_timeline(const struct call *call, struct report *report)
+{
+    raft_timeline_end(&report->timeline, call->view,
+                      view_runs(call->view) ? raft_shm_wall(call->shm) : report->timeline.end);
 }
 
 /* The record has the commit index only up to the last whole half second. */
@@ -123,12 +130,12 @@ static void load_results(const struct raft_archive_source *source, struct raft_v
     free(end);
 }
 
-/* Returns the checks as JSON for the page. zero_us: the times in a verdict count from it. */
-static struct raft_json *list_checks(const struct raft_archive_source *source,
-                                     struct raft_view_checks *checks)
+/* Adds the checks to the page's list. `need` names a needed cluster, or is nullptr. zero_us: the
+ * times in a verdict count from it. */
+static void add_checks(const struct call *call, const struct raft_archive_source *source,
+                       struct raft_view_checks *checks, const char *need, struct raft_json *list)
 {
     struct raft_live_result results[RAFT_LIVE_COUNT];
-    struct raft_json *list = raft_json_array();
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         raft_live_result(checks->live, i, &results[i]);
     }
@@ -139,14 +146,59 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
     }
 
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
+        /* The rules of Raft do not apply to an application, but its clients may see a failure. */
+        if (!raft_view_has_votes(call->view) && results[i].state != RAFT_LIVE_BROKEN) {
+            continue;
+        }
+
         struct raft_json *json = status_json_check(i, &results[i], &checks->verdicts[i]);
+        if (need != nullptr) {
+            raft_json_add_string(json, "need", need);
+        }
+
         bool has_text = results[i].state == RAFT_LIVE_OK && results[i].text[0] != 0;
         raft_json_add_string(json, "meaning", has_text ? results[i].text : raft_live_meaning(i));
         raft_json_add_string(json, "demands", raft_live_meaning(i));
         raft_json_add_count(json, "zero_us", checks->verdicts[i].zero_us);
         raft_json_add(list, nullptr, json);
     }
-    return list;
+}
+
+/* Reads the run of a needed cluster, and adds its checks to `results`. */
+static struct report *read_need(struct call *needed, const char *name, struct raft_json *results)
+{
+    struct report *report = raft_malloc(sizeof *report);
+    const struct raft_archive_source source = run_open(needed);
+    report_begin(report, false);
+    raft_reading_begin(&report->timeline.reading, needed->view);
+
+    struct raft_view_checks checks;
+    raft_view_checks_init(&checks);
+    run_check_past(&source, needed->view, &checks);
+
+    struct raft_archive *archive = raft_archive_open(&source);
+    read_cluster(needed, report, &checks, archive);
+    raft_archive_close(&archive);
+    end_timeline(needed, report);
+
+    add_checks(needed, &source, &checks, name, results);
+    raft_view_checks_finish(&checks);
+    return report;
+}
+
+static void read_needs(const struct call *call, struct report *report, struct raft_json *results)
+{
+    const struct needed_clusters needs = needs_list(call);
+
+    for (uint32_t i = 0; i < needs.count; i++) {
+        struct call *needed = needs_call(call, &needs.list[i]);
+        if (needs_has_run(needed)) {
+            struct report_need *need = &report->needs[report->needs_count++];
+            raft_text_format(need->name, sizeof need->name, "%s", needs.list[i].name);
+            need->report = read_need(needed, need->name, results);
+        }
+        needs_close(&needed);
+    }
 }
 
 /* Ends the program if the file cannot be written, so that a long watch is not wasted. */
@@ -186,20 +238,22 @@ static int run_report(struct call *call)
     raft_view_checks_init(&checks);
     run_check_past(&source, call->view, &checks);
     recording.checks = &checks;
-    read_cluster(call, &report, &checks, archive, &recording);
-
     struct pollfd signals = {.fd = options_given(&call->options, "for") ? catch_signals() : -1,
                              .events = POLLIN};
-    while (raft_clock_ms() < end_ms && view_runs(call->view) && poll(&signals, 1, POLL_MS) == 0) {
-        read_cluster(call, &report, &checks, archive, &recording);
-    }
+    do {
+        read_cluster(call, &report, &checks, archive);
+        if (call->shm != nullptr) {
+            raft_recording_table_read(&recording, call->view, false);
+        }
+    } while (raft_clock_ms() < end_ms && view_runs(call->view) && poll(&signals, 1, POLL_MS) == 0);
 
-    raft_timeline_end(&report.timeline, call->view,
-                      view_runs(call->view) ? raft_shm_wall(call->shm) : report.timeline.end);
+    end_timeline(call, &report);
     add_present_commit(&report, call->view);
     raft_archive_close(&archive);
 
-    struct raft_json *results = list_checks(&source, &checks); /* It loads stored verdicts. */
+    struct raft_json *results = raft_json_array();
+    add_checks(call, &source, &checks, nullptr, results); /* It loads stored verdicts. */
+    read_needs(call, &report, results);
     raft_recording_table_read(&recording, call->view, true); /* the last read: ends the recording */
     raft_json_add(
         report.recordings, nullptr,

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/duration.h"
 #include "command/command.h"
 #include "output/csv.h"
 #include "output/output_file.h"
@@ -18,6 +17,7 @@
 #include "record/client_acts.h"
 #include "record/command_log.h"
 #include "record/incident_table.h"
+#include "record/overlap_rows.h"
 #include "record/timeline_text.h"
 #include "state/run.h"
 
@@ -65,49 +65,6 @@ struct surroundings {
     struct needed_clusters clusters; /* of an application */
     struct timeline_need *needs;     /* their runs */
 };
-
-static void add_overlaps(const struct raft_timeline *timeline, struct raft_json *json)
-{
-    struct raft_json *rows = raft_json_add_array(json, "overlaps");
-
-    for (size_t i = 0; i < timeline->overlaps.count; i++) {
-        const struct raft_overlap *overlap = &timeline->overlaps.list[i];
-        if (overlap->begin.ns + raft_overlap_us(overlap) * 1000 < timeline->begin) {
-            continue;
-        }
-
-        struct raft_json *row = raft_json_add_object(rows, nullptr);
-        raft_json_add_bool(row, "proved", overlap->is_proved);
-        raft_json_add_id(row, "old_leader", 'n', overlap->ids[0]);
-        raft_json_add_id(row, "new_leader", 'n', overlap->ids[1]);
-        raft_json_add_number(row, "begin_ms",
-                             (double)(int64_t)(overlap->begin.ns - timeline->begin) / 1e6);
-        raft_json_add_number(row, "duration_ms", (double)raft_overlap_us(overlap) / 1000);
-    }
-}
-
-static void print_overlaps(const struct raft_timeline *timeline)
-{
-    for (size_t i = 0; i < timeline->overlaps.count; i++) {
-        const struct raft_overlap *overlap = &timeline->overlaps.list[i];
-        if (overlap->begin.ns + raft_overlap_us(overlap) * 1000 < timeline->begin) {
-            continue;
-        }
-
-        char at[48];
-        print_clock(overlap->begin.ns, at, sizeof at);
-        const struct raft_duration_text length =
-            raft_duration_show(raft_overlap_us(overlap), RAFT_DURATION_OUTAGE);
-        if (overlap->is_proved) {
-            printf("overlap at %s: n%u and n%u both led for at least %s\n", at, overlap->ids[0],
-                   overlap->ids[1], length.text);
-        } else {
-            printf("possible overlap at %s: for %s, one node led while another was not seen to "
-                   "follow\n",
-                   at, length.text);
-        }
-    }
-}
 
 static void add_nodes(const struct raft_timeline *timeline, struct raft_json *json)
 {
@@ -157,7 +114,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
     command_log_add_json(&around->commands, timeline->begin, json);
     client_acts_add_json(&around->acts, timeline->begin, json);
     if (timeline->reading.lacks_votes) {
-        add_overlaps(timeline, json);
+        overlap_rows_add_json(timeline, json);
         struct raft_json *map = raft_json_add_object(json, "needs");
         for (uint32_t i = 0; i < around->clusters.count; i++) {
             add_nodes(&around->needs[i].timeline, raft_json_add_object(map, around->needs[i].name));
@@ -318,7 +275,7 @@ static int run_timeline(struct call *call)
                               around.clusters.count);
         command_log_print(call, &around.commands, timeline.begin);
         incident_table_print(call, &timeline);
-        print_overlaps(&timeline);
+        overlap_rows_print(&timeline);
     }
 
     for (uint32_t i = 0; i < around.clusters.count; i++) {

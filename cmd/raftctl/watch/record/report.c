@@ -20,6 +20,7 @@
 #include "output/print.h"
 #include "record/elections_json.h"
 #include "record/incident_table.h"
+#include "record/overlap_rows.h"
 #include "report_page.h"
 #include "shm/event_text.h"
 
@@ -37,7 +38,7 @@ void report_begin(struct report *report, bool is_simulated)
     report->routine.list = raft_calloc(REPORT_EVENTS, sizeof *report->routine.list);
 }
 
-void report_free(struct report *report)
+static void free_run(struct report *report)
 {
     raft_timeline_free(&report->timeline);
     raft_elections_free(&report->elections);
@@ -57,6 +58,16 @@ void report_free(struct report *report)
     free(report->commits);
     raft_json_free(&report->recordings);
     *report = (struct report){.interval = 0};
+}
+
+void report_free(struct report *report)
+{
+    for (uint32_t i = 0; i < report->needs_count; i++) {
+        free_run(report->needs[i].report);
+        free(report->needs[i].report);
+    }
+
+    free_run(report);
 }
 
 /* Only the ids of a story may repeat. */
@@ -425,6 +436,22 @@ static void add_outages(const struct report *report, const struct raft_view *vie
                          (double)raft_outage_summarize(&list, 0).longest_us / 1000);
 }
 
+/* Adds the roles and the failures of the clusters that an application needs, on its axis of time.
+ */
+static void add_needs(const struct report *report, struct raft_json *json)
+{
+    struct raft_json *list = raft_json_add_array(json, "needs");
+    for (uint32_t i = 0; i < report->needs_count; i++) {
+        struct report *needed = report->needs[i].report;
+        needed->timeline.begin = report->timeline.begin;
+
+        struct raft_json *need = raft_json_add_object(list, nullptr);
+        raft_json_add_string(need, "name", report->needs[i].name);
+        raft_json_add(need, "nodes", list_nodes(needed));
+        raft_json_add(need, "failures", list_events(needed, true));
+    }
+}
+
 static struct raft_json *make_data(const struct report *report, const struct raft_view *view,
                                    const char *title, struct raft_json *checks)
 {
@@ -471,6 +498,10 @@ static struct raft_json *make_data(const struct report *report, const struct raf
                          report_ms(report, find_all_events_from(report)));
     raft_json_add(json, "checks", checks);
     report_add_record(report, json);
+    if (report->timeline.reading.lacks_votes) {
+        add_needs(report, json);
+        overlap_rows_add_json(&report->timeline, json);
+    }
 
     struct raft_json *anew = raft_json_add_array(json, "anew_ms");
     for (size_t i = 0; i < report->anew_count; i++) {

@@ -64,6 +64,11 @@ struct report {
     struct raft_json *recordings; /* for the player of the page; owned */
     struct raft_json *situations; /* of the last `chaos`, or nullptr; report_save() takes it */
     struct raft_timeline timeline;
+    uint32_t needs_count; /* of an application */
+    struct report_need {
+        char name[RAFT_SPEC_NEED_NAME_MAX + 1];
+        struct report *report; /* owned */
+    } needs[RAFT_SPEC_NEEDS_MAX];
     struct raft_elections elections;
     uint64_t interval; /* of the samples */
     uint32_t samples_count;
