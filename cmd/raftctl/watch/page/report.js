@@ -3,7 +3,7 @@
 const view = { from: 0, to: 1 }; // The part of the run that the lanes show, in ms.
 let allFaults = []; // Network and disk faults, freezes, kills and pauses, in the order of time.
 // The nodes of the clusters that an application needs follow its own, in the lanes and among the faults.
-const allNodes = [...data.nodes ?? [], ...(data.needs ?? []).flatMap(({ name, nodes }) => nodes.map((node) => ({ ...node, id: `${name}/${node.id}` })))];
+const listAllNodes = () => [...data.nodes ?? [], ...(data.needs ?? []).flatMap(({ name, nodes }) => nodes.map((node) => ({ ...node, id: `${name}/${node.id}` })))];
 const listNeededFailures = () => (data.needs ?? []).flatMap(({ name, failures }) => failures.map(([ms, id, ...rest]) => [ms, `${name}/${id}`, ...rest]));
 // The sections quote all steps. The player has repeated timeouts as one, unless they may be the proof of a failure.
 const whole = films.find((one) => one.title === data.title);
@@ -133,7 +133,7 @@ function showConditions() {
 
 /* -- lanes: a row for each node */
 
-const laneLeft = max(56, ...allNodes.map((node) => 10 * node.id.length + 6));
+const laneLeft = max(56, ...listAllNodes().map((node) => 10 * node.id.length + 6));
 const laneWidth = () => max(300, $("lanes").clientWidth);
 const xOf = (ms) => laneLeft + (ms - view.from) / (view.to - view.from) * (laneWidth() - laneLeft - 10);
 
@@ -171,7 +171,7 @@ function drawLanes() {
   const belowFaults = belowCommands + (allFaults.length > 0 ? 22 : 0);
   const top = belowFaults + (data.outages.length > 0 ? 22 : 0);
   const commits = listCommits();
-  const bottom = top + allNodes.length * 30 + 6;
+  const bottom = top + listAllNodes().length * 30 + 6;
   const height = bottom + (commits.length > 1 ? commitsHeight : 0);
   const every = markEvery();
   let out = "";
@@ -183,7 +183,7 @@ function drawLanes() {
   if (data.commands.length > 0) out += drawCommands(25);
   if (allFaults.length > 0) out += drawFaults(allFaults, belowCommands + 1);
   if (data.outages.length > 0) out += drawOutages(belowFaults + 1);
-  allNodes.forEach((node, row) => {
+  listAllNodes().forEach((node, row) => {
     const y = top + row * 30 + 15;
     out += words(0, y + 5, node.id, 15, 'font-weight="600"', laneLeft - 6) + node.spans.map((span, i) => drawSpan(node, i, y)).join("");
   });
@@ -429,7 +429,7 @@ function listFreezes(steps) {
 
 // A pause or the end of a process lasts until the node has another role in the lanes.
 function describeFailure([ms, id, , text]) {
-  const spans = allNodes.find((node) => node.id === id)?.spans ?? [];
+  const spans = listAllNodes().find((node) => node.id === id)?.spans ?? [];
   const [, role] = spans.find(([begin]) => begin === ms) ?? [];
   const end = spans.find((span) => span[0] > ms && span[1] !== role)?.[0] ?? null;
   return { text: `${id}: ${text}`, begin_ms: ms, end_ms: ["down", "paused"].includes(role) ? end : undefined };
