@@ -531,7 +531,7 @@ lose() {
 @test "embedded: a node and backup keep the two newest unverified states, the worst loss, and all other files" {
   serve 1 blind
   mkdir saved
-  echo unrelated > saved/nightly
+  echo unrelated > saved/nightly.former.1
   local directory
   directory=$(raftctl path)/n1
   raftctl call 'fill 8'

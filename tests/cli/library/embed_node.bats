@@ -313,7 +313,7 @@ run_grown() {
   mv "$RAFTCTL_HOME/embed" "$later"
   sed -i '/^struct .* {$/,/^};$/s/^};$/    uint64_t later;\n};/' "$later/embed/raftctl_node.h"
   assert [ "$(grep -c later\; "$later/embed/raftctl_node.h")" -eq 3 ]
-  sed -i '/^    if (problem != NULL) {/i problem = config->later != 0 ? "it was read" : problem;' "$later/embed/config.c"
+  sed -i '/^    if (problem != nullptr) {/i problem = config->later != 0 ? "it was read" : problem;' "$later/embed/config.c"
   sed -i 's/{\.size = status->size,/&.later = 7,/' "$later/embed/status.c"
   # shellcheck disable=SC2046 # words are what pkg-config prints
   "$compiler" -std=c23 -D_GNU_SOURCE -fPIC -shared "-I$later" "-I$root/lib/library" "$later"/embed/*.c -Wl,-soname,libraftctl-node.so.2 \

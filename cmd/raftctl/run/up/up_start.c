@@ -404,8 +404,9 @@ static uint64_t start_missing(const struct up *up)
     ms = MIN(MAX(ms, (uint32_t)START_MS), (uint32_t)INT32_MAX);
     raft_json_add_count(request, "timeout_ms", ms);
 
-    /* If no leader appears either, the wait for it explains the refusal. */
-    if (may_await_recovery(call, &down)) {
+    /* If no leader appears either, the wait for it explains the refusal. `restore` has more to say
+     * after a failure, such as how to undo it. */
+    if (up->is_restore || may_await_recovery(call, &down)) {
         (void)try_supervisor(call, request, ms + 1000);
         return (uint64_t)raft_json_integer(call->answer, "seq", (int64_t)seq);
     }
@@ -512,6 +513,12 @@ static void drop_pending_values(const struct call *call)
     }
 }
 
+static bool are_all_down(struct call *call)
+{
+    call_refresh(call);
+    return find_down(call).count == call->view->nodes_count;
+}
+
 int up_start(struct up *up, uint64_t *seq)
 {
     struct call *call = up->call;
@@ -535,6 +542,11 @@ int up_start(struct up *up, uint64_t *seq)
         if (start_seq > *seq) {
             start_seq = 0; /* A new status table counts from 0. */
         }
+    }
+
+    /* If no node accepts the restored data, a leader cannot appear. */
+    if (up->is_restore && are_all_down(call)) {
+        return up_explain_nodes(call);
     }
 
     if (up->runs && !up->is_restore) {
