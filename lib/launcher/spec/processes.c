@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "spec/spec.h"
+#include "spec/stored.h"
 
 enum {
     KILLED_MS = 5000,           /* from SIGKILL to the end of a process */
@@ -209,7 +210,6 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
     DIR *processes = stat(paths->data, &data) == 0 ? opendir("/proc") : nullptr;
     for (const char *name; (name = raft_file_next(&processes)) != nullptr;) {
         char path[LINK_BYTES + 16];
-        char message[256];
         struct raft_spec spec;
         pid_t pid = (pid_t)strtol(name, nullptr, 10);
 
@@ -224,8 +224,7 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
         *end = 0; /* cuts the file name; "" if stderr has no path */
         snprintf(path, sizeof path, "/proc/%d/root%s/cluster.json", (int)pid, folder);
         /* Consecutive processes often belong to one cluster: read its file only once. */
-        is_found = strcmp(folder, last_folder) != 0 &&
-                   raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK &&
+        is_found = strcmp(folder, last_folder) != 0 && raft_stored_peek(path, &spec) &&
                    spec.cluster == cluster;
         snprintf(last_folder, sizeof last_folder, "%s", folder);
     }

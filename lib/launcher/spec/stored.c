@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/assert.h"
 #include "base/file.h"
@@ -176,4 +177,15 @@ enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, 
 
     struct raft_json *json = raft_fields_write(raft_spec_fields, IN_STORE, spec);
     return raft_stored_write(path, &json, message, message_bytes);
+}
+
+bool raft_stored_peek(const char *path, struct raft_spec *spec)
+{
+    struct stat about;
+    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode)) {
+        return false;
+    }
+
+    char unused[256];
+    return raft_spec_read(path, spec, unused, sizeof unused) == RAFT_OK;
 }

@@ -23,4 +23,10 @@ enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows,
 enum raft_error raft_stored_write(const char *path, struct raft_json **json, char *message,
                                   size_t message_bytes);
 
+struct raft_spec;
+
+/* Reads a cluster.json on which the caller does not depend. So it reports nothing, and never waits,
+ * as it would for a pipe. */
+[[nodiscard]] bool raft_stored_peek(const char *path, struct raft_spec *spec);
+
 #endif

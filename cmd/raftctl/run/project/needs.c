@@ -10,6 +10,7 @@
 #include "project/cluster_list.h"
 #include "spec/needs.h"
 #include "spec/recipe.h"
+#include "spec/stored.h"
 #include "state/check_results.h"
 #include "state/run.h"
 #include "state/status_table.h"
@@ -22,10 +23,9 @@ static struct raft_spec other;
 static bool read_own(const struct call *call)
 {
     char path[PATH_MAX];
-    char unused[256];
     raft_paths_spec(&call->paths, path, sizeof path);
 
-    return raft_spec_read(path, &own, unused, sizeof unused) == RAFT_OK;
+    return raft_stored_peek(path, &own);
 }
 
 struct needed_clusters needs_list(const struct call *call)
