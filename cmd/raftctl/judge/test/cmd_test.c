@@ -324,9 +324,10 @@ static struct test_end describe_end(const struct call *call, bool has_failed)
     return (struct test_end){.has_failed = has_failed, .name = call->paths.name, .out = stderr};
 }
 
-static void await_chaos(void)
+static void finish_leftovers(void)
 {
     leftovers_await_chaos(nullptr);
+    leftovers_stop_own_clusters();
 }
 
 static int run_command(struct call *call, struct test_home *home, struct client_command client)
@@ -344,7 +345,7 @@ static int run_command(struct call *call, struct test_home *home, struct client_
     struct raft_foreground_end end;
     bool has_connected = false;
     client.before_start = test_home_save_environment;
-    client.before_kill = await_chaos;
+    client.before_kill = finish_leftovers;
     client.starter = &starter;
     client.has_connected = &has_connected;
     test_announce_summary();

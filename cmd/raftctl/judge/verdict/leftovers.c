@@ -338,6 +338,18 @@ void leftovers_end_commands(void)
     free(found.list);
 }
 
+void leftovers_stop_own_clusters(void)
+{
+    struct leftovers found = find_processes();
+    for (size_t i = 0; i < found.count; i++) {
+        const struct leftover *process = &found.list[i];
+        if (process->command == &command_supervise && descends_from(process->pid, getpid())) {
+            (void)await_end(process, SIGTERM, END_MS); /* The entries of one that stays are open. */
+        }
+    }
+    free(found.list);
+}
+
 bool leftovers_check(FILE *out)
 {
     bool is_clean = true;

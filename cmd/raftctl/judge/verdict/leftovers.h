@@ -33,6 +33,10 @@ bool leftovers_has_chaos(void);
  */
 void leftovers_end_commands(void);
 
+/* Stops the clusters whose supervisors descend from this process. Killing those would leave the
+ * ends of their nodes unknown. */
+void leftovers_stop_own_clusters(void);
+
 /* Call it after `down`. Names and kills the processes that remain, and names the sockets and locks.
  * Returns whether there were none. */
 bool leftovers_check(FILE *out);
