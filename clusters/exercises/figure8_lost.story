@@ -18,7 +18,7 @@ campaign n5
 run until n5 leader durable=2
 expect n5 term=3 log=1,3
 expect n3,n4 term=3 vote=n5
-# (c) n5 crashes. n1 leads term 4 and sends the entry of term 2 to n3, so a majority of disks has it.
+# (c) n5 crashes. n1 loses term 3, but wins term 4, and sends the entry of term 2 to n3, so a majority of disks has it.
 # It is still not committed, because n1's entry of term 4 is on no other node.
 kill n5
 restart n1
@@ -36,7 +36,7 @@ run for 3ms
 expect n1 commit=0
 expect n2,n3 log=1,2
 expect n4 log=1
-# (d) n1 crashes. n5 restarts and wins with the votes of n2, n3 and n4, because its log ends with term 3, and theirs end
+# (d) n1 crashes. n5 restarts and wins. n2, n3 and n4 can all vote for it, because its log ends with term 3, and theirs end
 # with term 2 or 1.
 kill n1
 lose n1>* all

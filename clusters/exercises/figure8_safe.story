@@ -18,7 +18,7 @@ campaign n5
 run until n5 leader durable=2
 expect n5 term=3 log=1,3
 expect n3,n4 term=3 vote=n5
-# (c) n5 crashes. n1 leads term 4 and sends the entry of term 2 to n3, so a majority of disks has it.
+# (c) n5 crashes. n1 loses term 3, but wins term 4, and sends the entry of term 2 to n3, so a majority of disks has it.
 # It is still not committed, because n1's entry of term 4 is on no other node.
 kill n5
 restart n1

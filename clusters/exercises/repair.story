@@ -7,7 +7,7 @@ start all
 run for 1ms
 # > The heartbeat of n1 names its last entry: index 4, term 3. n2 and n3 answer no, because they do not have that entry. n1 will go back until the logs agree.
 run until n3 log=1,1,3
-# > n3 agrees with n1 up to index 2. It has deleted its entries of term 2, which were never committed, and stores those of n1.
+# > n3 agrees with n1 up to index 2. It has deleted its entries of term 2, which were never committed, and begins to store those of n1.
 run until converged
 expect all log=1,1,3,3
 # > All logs equal that of the leader. A leader never changes its own entries. Followers delete what conflicts with them.

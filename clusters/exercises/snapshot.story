@@ -8,6 +8,7 @@ kill n3
 propose n1 a b c
 run until n1,n2 applied=4
 # After entry 5, n1 and n2 each save their state in a snapshot, and delete entries 1 to 4. Then they commit entry 6.
+# n1 can now offer n3 only its snapshot.
 propose n1 d
 run for 30ms
 propose n1 e
