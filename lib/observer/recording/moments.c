@@ -566,7 +566,12 @@ static void take_arrival(const struct item *item, const struct raft_scene_node *
 
     bool is_repaired = !node->is_late && !item->recording->infers_logs &&
                        needs_repair(item, node, leader, message);
-    raft_moments_track(moments, node->id)->missed.index = 0;
+
+    /* A leader may first send a heartbeat to find out where the follower's log ends. */
+    struct raft_last *missed = &raft_moments_track(moments, node->id)->missed;
+    if (is_repaired || node->log.last >= missed->index) {
+        missed->index = 0;
+    }
 
     /* A new member catches up as a part of its change. */
     if (!is_repaired || (is_open(moments, RAFT_MOMENT_MEMBERS) && is_unfinished(moments))) {

@@ -141,6 +141,30 @@ show_last_step() {
   [[ $("$raftctl" status -o process | grep -cx up) == 3 ]]
 }
 
+@test "[ goes back to a follower that only had to catch up" {
+  "$raftctl" up 3 -d
+  "$raftctl" wait leader converged --timeout 60
+  late=$("$raftctl" status followers -o id | head -n 1)
+  screen_open 120 40 "$quoted top"
+  screen_until 'V Now'
+  seq=$("$raftctl" partition isolate "$late" | sed 's/.* seq //')
+  "$raftctl" put colour green
+  "$raftctl" wait event "no leader in term" --after "$seq" --timeout 60
+  "$raftctl" heal --all
+  "$raftctl" wait converged --timeout 60
+
+  # An election may follow the repair on a busy machine.
+  screen_keys -N 100 '['
+  screen_until 'no earlier moment'
+  for ((place = 2; ; place++)); do
+    screen_keys ']'
+    screen_until " $place of [0-9]+ +Esc"
+    if screen_show | grep -q 'Replay of a repair'; then
+      break
+    fi
+  done
+}
+
 @test "a change of members is replayed with the old and the new majority" {
   "$raftctl" up 3 -d
   "$raftctl" rate 0.1
