@@ -6,6 +6,7 @@
 #include "process/family.h"
 
 #include <dirent.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,9 +14,11 @@
 #include <sys/wait.h>
 
 #include "base/file.h"
+#include "base/process.h"
 #include "disk/tracer.h"
 
 enum { STATUS_BYTES = 4096, CHILDREN_BYTES = 4096, PROCESSES_MAX = 256 };
+enum { WRAPPERS_MAX = 16, DEATH_MS = 1000 };
 
 /* Reads the next pid of a list such as "12 34 ", and moves *list behind it. 0 = the end. */
 static pid_t next_pid(char **list)
@@ -76,6 +79,70 @@ struct raft_family_killed raft_family_kill(pid_t leader)
         reap_child(0, &killed);
     }
     return killed;
+}
+
+bool raft_family_read_children(pid_t parent, struct raft_family_children *children)
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%d/task/%d/children", parent, parent);
+    children->pids[0] = '\0';
+    return raft_file_read(path, children->pids, sizeof children->pids);
+}
+
+bool raft_family_is_child(struct raft_family_children *children, pid_t pid)
+{
+    char *list = children->pids;
+    for (pid_t child; (child = next_pid(&list)) > 0;) {
+        if (child == pid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_plain_wrapper(pid_t pid)
+{
+    struct raft_family_children children;
+    if (!raft_family_read_children(pid, &children)) {
+        return false;
+    }
+
+    char path[48];
+    snprintf(path, sizeof path, "/proc/%d/status", pid);
+    uint64_t survived = raft_family_read_number(path, "\nSigBlk:", 16) |
+                        raft_family_read_number(path, "\nSigIgn:", 16) |
+                        raft_family_read_number(path, "\nSigCgt:", 16);
+    return (survived >> (SIGTERM - 1) & 1) == 0;
+}
+
+/* Returns whether it has found a wrapper, and that has died. */
+static bool end_wrapper(pid_t subreaper)
+{
+    struct raft_family_children children;
+    (void)raft_family_read_children(subreaper, &children); /* The list is then empty. */
+
+    char *list = children.pids;
+    pid_t child = next_pid(&list);
+    while (child > 0 && !is_plain_wrapper(child)) {
+        child = next_pid(&list);
+    }
+
+    struct pollfd death = {.fd = child > 0 ? raft_process_open(child) : -1, .events = POLLIN};
+    if (death.fd < 0) {
+        return false;
+    }
+
+    raft_process_signal(death.fd, SIGTERM);
+    raft_process_signal(death.fd, SIGCONT);
+    bool has_died = poll(&death, 1, DEATH_MS) > 0;
+    raft_file_close(&death.fd);
+    return has_died;
+}
+
+void raft_family_end_wrappers(pid_t subreaper)
+{
+    for (int i = 0; i < WRAPPERS_MAX && end_wrapper(subreaper); i++) {
+    }
 }
 
 /* The processes that are still to be visited. */

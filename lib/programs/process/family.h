@@ -18,6 +18,19 @@ struct raft_family_killed {
  * started. It allocates no memory, so that the child of a fork may call it. */
 struct raft_family_killed raft_family_kill(pid_t leader);
 
+struct raft_family_children {
+    char pids[4096]; /* such as "12 34 " */
+};
+
+/* Lists the children of a process that has one thread. False: it has none, or the kernel does not
+ * tell. It allocates no memory. */
+bool raft_family_read_children(pid_t parent, struct raft_family_children *children);
+bool raft_family_is_child(struct raft_family_children *children, pid_t pid);
+
+/* Sends SIGTERM to each child of this subreaper that has children and no handler, such as a shell,
+ * and waits for its death. Then it does the same with the children that the subreaper inherits. */
+void raft_family_end_wrappers(pid_t subreaper);
+
 /* Returns whether each thread of the process and its descendants sleeps. *work changes when one of
  * them has run since. */
 bool raft_family_sleeps(pid_t pid, uint64_t *work);

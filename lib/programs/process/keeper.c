@@ -22,6 +22,7 @@
 #include "process/calls.h"
 #include "process/family.h"
 #include "process/tracer.h"
+#include "supervisor/clean_end.h"
 
 /* In the program's process before its exec: the failure pipe, and room for temporary copies. */
 enum { FAILURE_FD = 3, FIRST_FREE_FD = 10 };
@@ -34,6 +35,7 @@ enum { STOP_MS = 1000, STOP_STEP_NS = 10000000 };
 
 struct keeper {
     pid_t program;
+    bool awaits_orphans;           /* the first process has ended during a stop */
     struct raft_tracer *tracer;    /* nullptr: the program has real time */
     struct raft_disk_tracer *disk; /* nullptr: it gets no disk faults */
     sigset_t signals; /* SIGCHLD, and SIGUSR1 for a request; Linux gives SIGUSR1 first */
@@ -144,20 +146,64 @@ static void send_event(enum raft_keeper_event event, int value)
     (void)send(SOCKET_FD, &message, sizeof message, MSG_NOSIGNAL); /* It may be closed. */
 }
 
+static int find_signal(int status)
+{
+    return WIFEXITED(status) ? raft_exit_find_signal(WEXITSTATUS(status), 0) : WTERMSIG(status);
+}
+
+/* Returns whether the status of an orphan says more about the program than the one that is known.
+ */
+static bool is_graver(int status, int known)
+{
+    if (raft_is_crash_signal(find_signal(known))) {
+        return false;
+    }
+    if (raft_is_crash_signal(find_signal(status))) {
+        return true;
+    }
+
+    /* Other signals, such as SIGPIPE, hit the helpers of a correct program. */
+    bool has_failed = find_signal(status) == 0 && WEXITSTATUS(status) != 0;
+    return has_failed && find_signal(known) == SIGTERM;
+}
+
+/* Takes the next wait status, as raft_disk_tracer_next() does, and notes the end of an orphan. */
+static pid_t take_status(const struct keeper *keeper, int *status, int *end_status)
+{
+    if (!keeper->awaits_orphans) {
+        return raft_disk_tracer_next(keeper->disk, status);
+    }
+
+    /* A tracer also sees the end of threads, and of processes whose own parent handles it. */
+    struct raft_family_children children;
+    bool has_list = raft_family_read_children(getpid(), &children);
+    pid_t pid = raft_disk_tracer_next(keeper->disk, status);
+    if (pid <= 0 || WIFSTOPPED(*status)) {
+        return pid;
+    }
+
+    bool is_orphan = !has_list || raft_family_is_child(&children, pid);
+    if (is_orphan && is_graver(*status, *end_status)) {
+        *end_status = *status;
+    }
+    return pid;
+}
+
 /* Handles pending wait statuses. Returns their number; -1: the program has ended. */
-static int reap_events(const struct keeper *keeper, int *end_status)
+static int reap_events(struct keeper *keeper, int *end_status)
 {
     int events = 0;
     int status;
     sigset_t pending;
     pid_t pid = 0;
-    while (events < EVENTS_MAX && (pid = raft_disk_tracer_next(keeper->disk, &status)) > 0) {
+    while (events < EVENTS_MAX && (pid = take_status(keeper, &status, end_status)) > 0) {
         if (pid == keeper->program && !WIFSTOPPED(status)) {
             *end_status = status;
             /* A SIGTERM stays pending. After it, the keeper waits for all other processes too. */
             if (sigpending(&pending) != 0 || sigismember(&pending, SIGTERM) != 1) {
                 return -1;
             }
+            keeper->awaits_orphans = true;
         }
 
         if (keeper->tracer != nullptr) {
@@ -171,8 +217,7 @@ static int reap_events(const struct keeper *keeper, int *end_status)
 }
 
 /* Stops all threads and gives them the new clock. Returns false if the program has ended. */
-static bool set_time(const struct keeper *keeper, const struct raft_program_time *time,
-                     int *end_status)
+static bool set_time(struct keeper *keeper, const struct raft_program_time *time, int *end_status)
 {
     const struct timespec step = {.tv_nsec = STOP_STEP_NS};
     uint64_t end = raft_clock_ms() + STOP_MS;
@@ -199,7 +244,7 @@ static bool needs_time(const struct keeper *keeper)
 
 /* Sets the clock if it has missed a change during a pause, and then once for each request in the
  * socket. Returns false if the socket is closed or the program has ended. */
-static bool serve_requests(const struct keeper *keeper, int *end_status)
+static bool serve_requests(struct keeper *keeper, int *end_status)
 {
     struct raft_program_time time;
     ssize_t got;

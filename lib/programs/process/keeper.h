@@ -4,7 +4,8 @@
  * subreaper of all processes that the program leaves behind. When the program has ended, or the
  * other end of the socket is closed, the keeper kills the remaining ones and exits. After a
  * SIGTERM to the keeper the program has ended only when all its processes have: a wrapper such as
- * `go run` ends at once, while the real program still cleans up.
+ * `go run` ends at once, while the real program still cleans up. The keeper then inherits that
+ * program, and reports its failure in place of the wrapper's status.
  *
  * It is a fork of a process that may have threads. So it allocates no memory and uses no streams.
  */

@@ -254,6 +254,11 @@ void raft_program_terminate(struct raft_program *program, uint64_t shown)
                                            .rate = REAL_RATE,
                                            .date_shift = program->date_shift};
     kill(program->keeper, SIGTERM); /* First, so that it waits for all processes (keeper.h). */
+
+    /* A dying shell may still reap a child that has been quicker, and would take its status along.
+     */
+    raft_family_end_wrappers(program->keeper);
+
     raft_process_signal_below(getpid(), SIGTERM);
     raft_process_signal_below(getpid(), SIGCONT);
     raft_program_set_time(program, &time); /* Its clock runs, so that it can shut down. */

@@ -96,7 +96,8 @@ bool raft_program_has_ended(const struct raft_program *program, int *code, int *
 uint32_t raft_program_pid(const struct raft_program *program);
 
 /* Sends SIGTERM to all processes of the program. Its clock goes on from `shown` (ns) in real time,
- * and it continues if it was paused. It has ended when all these processes have. */
+ * and it continues if it was paused. It has ended when all these processes have. If one has
+ * outlived its wrapper and then failed, that is how the program has ended. */
 void raft_program_terminate(struct raft_program *program, uint64_t shown);
 
 /* Kills the program with its descendants, and frees it. *program becomes nullptr; nullptr is fine.

@@ -56,6 +56,14 @@ load ../embedded.bash
   refute_output --partial failed
 }
 
+@test "embedded: a start script does not hide a shutdown that fails" {
+  build farewell grumpy
+  sed -i 's/^exec \(.*\)/\1; exit $?/' service
+  cluster_up 1 --embedded -- ./service {port}
+  raftctl stop n1
+  has_event 'exit code 3'
+}
+
 @test "embedded: calls that cannot commit do not hold up a shutdown" {
   serve 3 farewell workers
   raftctl stop leader

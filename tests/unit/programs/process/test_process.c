@@ -4,6 +4,7 @@
  */
 #include <setjmp.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 
@@ -212,7 +213,7 @@ static void a_program_below_a_wrapper_can_clean_up(void **state)
     struct run run;
     int unused;
     start(&run,
-          "sh -c 'trap \"sleep 0.01; echo cleaning; read a; echo clean; exit\" TERM\n"
+          "sh -c 'trap \"sleep 0.01; echo cleaning; read a; echo clean; exit 0\" TERM\n"
           "echo ready; while :; do read a; done'; echo never",
           has_clock(state));
     expect_line(&run, "ready");
@@ -226,6 +227,37 @@ static void a_program_below_a_wrapper_can_clean_up(void **state)
     expect_line(&run, "clean");
     expect_end(&run, -1, SIGTERM);
     stop_program(&run);
+}
+
+/* `wrapper` runs the command in $program, whose handler for SIGTERM is `handler`. */
+static void expect_end_of_stop(void **state, const char *wrapper, const char *handler, int code,
+                               int signal)
+{
+    char script[512];
+    snprintf(
+        script, sizeof script,
+        "ulimit -c 0; export program='trap \"%s\" TERM; echo ready; while :; do read a; done'\n%s",
+        handler, wrapper);
+
+    struct run run;
+    start(&run, script, has_clock(state));
+    expect_line(&run, "ready");
+    raft_program_terminate(run.program, 0);
+    expect_end(&run, code, signal);
+    stop_program(&run);
+}
+
+static void a_wrapper_does_not_hide_a_failed_shutdown(void **state)
+{
+    const char *plain = "sh -c \"$program\"; exit $?";
+    const char *nested = "bash -c 'sh -c \"$program\"; exit $?'; exit $?";
+    expect_end_of_stop(state, plain, "kill -SEGV $$", -1, SIGSEGV);
+    expect_end_of_stop(state, nested, "kill -ABRT $$", -1, SIGABRT);
+    expect_end_of_stop(state, plain, "exit 3", 3, 0);
+
+    /* The program answers for its own children. */
+    expect_end_of_stop(state, plain, "sh -c \\\"kill -ABRT \\\\\\$\\\\\\$\\\" 2>&-; exit 0", -1,
+                       SIGTERM);
 }
 
 static void it_rests_when_it_waits(void **state)
@@ -294,6 +326,7 @@ int main(void)
         BOTH(it_ends_when_its_host_is_killed),
         BOTH(its_group_ends_when_the_keeper_is_killed),
         BOTH(a_program_below_a_wrapper_can_clean_up),
+        BOTH(a_wrapper_does_not_hide_a_failed_shutdown),
         BOTH(it_rests_when_it_waits),
         BOTH(it_is_served_until_it_is_idle_and_has_no_request),
     };
