@@ -37,6 +37,26 @@ teardown() { cluster_down; }
   assert_equal "$(raftctl -c one get key)$(raftctl -c two get key)" 12
 }
 
+@test "up starts a node that is still stopping" {
+  cd "$BATS_TEST_TMPDIR"
+  mkfifo exits
+  cluster_up 1 -- sh -c "trap 'read -r line < $PWD/exits; exit 0' TERM; python3 $CHECKOUT/clusters/own/raft.py"
+  pid=$(node_pid n1)
+  "$RAFTCTL_BIN" stop n1 -t 60 3>&- &
+  stop=$!
+  until [[ $(raftctl status n1 -o process) == stopping* ]]; do poll_pause; done
+
+  "$RAFTCTL_BIN" up -d 2> up.log 3>&- &
+  up=$!
+  until grep -q 'already running' up.log; do poll_pause; done
+  echo > exits
+  wait "$stop"
+  wait "$up"
+  raftctl assert 'up n1' leader
+  assert_not_equal "$(node_pid n1)" "$pid"
+  raftctl kill n1
+}
+
 @test "up of a running cluster says so and changes nothing" {
   cluster_up 3 --seed 7
   pid=$(node_pid n1)

@@ -24,8 +24,15 @@
 
 enum { ANSWER_MS = 10000, START_MS = 30000, HANDSHAKE_HOPS = 4 };
 
-/* Finds the nodes that are down, except new servers: only `member add` starts those. */
-static struct raft_target find_down(const struct call *call)
+/* Has a command asked for the end of this node's process, which may still be running? */
+static bool is_down_or_ending(const struct raft_view_node *node)
+{
+    return raft_view_is_down(node) || node->service.exit_asked != 0;
+}
+
+/* Finds the nodes that match, except new servers: only `member add` starts those. */
+static struct raft_target find_down(const struct call *call,
+                                    bool (*matches)(const struct raft_view_node *node))
 {
     static struct raft_spec spec;
     const struct raft_view *view = call->view;
@@ -36,7 +43,7 @@ static struct raft_target find_down(const struct call *call)
         const struct raft_spec_node *stored =
             has_servers ? raft_spec_find(&spec, view->nodes[i].id) : nullptr;
         bool is_new = stored != nullptr && stored->member == RAFT_SPEC_NEW;
-        if (raft_view_is_down(&view->nodes[i]) && !is_new) {
+        if (matches(&view->nodes[i]) && !is_new) {
             down.ids[down.count++] = view->nodes[i].id;
         }
     }
@@ -54,7 +61,7 @@ static const char *ask_why(struct call *call, const struct raft_target *down)
 
 int up_explain_nodes(struct call *call)
 {
-    struct raft_target down = find_down(call);
+    struct raft_target down = find_down(call, raft_view_is_down);
     if (down.count == 0) {
         return EXIT_DONE;
     }
@@ -379,11 +386,14 @@ static bool may_await_recovery(const struct call *call, const struct raft_target
     return false;
 }
 
-/* Starts the nodes that are down in a cluster that runs. Returns the seq of the newest event. */
+/* Starts the nodes that are down in a cluster that runs. The supervisor starts one that is still
+ * stopping after its exit. Returns the seq of the newest event. */
 static uint64_t start_missing(const struct up *up)
 {
     struct call *call = up->call;
-    struct raft_target down = find_down(call);
+    call_refresh(call);
+
+    struct raft_target down = find_down(call, is_down_or_ending);
     uint64_t seq = call->view->seq;
     if (down.count == 0) {
         say(call, "cluster %s is already running", call->paths.name);
@@ -391,8 +401,10 @@ static uint64_t start_missing(const struct up *up)
     }
 
     if (!up->is_restore) {
-        say(call, "cluster %s is already running; starting %s, which %s down", call->paths.name,
-            names_of(&down).text, down.count == 1 ? "was" : "were");
+        bool are_all_down = find_down(call, raft_view_is_down).count == down.count;
+        say(call, "cluster %s is already running; starting %s, which %s %s", call->paths.name,
+            names_of(&down).text, down.count == 1 ? "was" : "were",
+            are_all_down ? "down" : "down or stopping");
     }
 
     struct raft_json *request = request_new(call, "start");
