@@ -360,6 +360,13 @@ END
   run -5 intercepted "$RAFTCTL_BIN" -c inner up -d
 }
 
+@test "up --no-http-open refuses a running cluster, and says that its servers are open" {
+  echo_recipe
+  raftctl up 1 -d -f recipe.yaml --http-open
+  run -5 raftctl up -d --no-http-open
+  assert_output --partial 'ports of its servers'
+}
+
 @test "a cluster of Consul or Nomad from before the gossip key takes the installed recipe" {
   mkdir fake && ln -s /bin/false fake/consul && ln -s /bin/false fake/nomad
   PATH=$PWD/fake:$PATH

@@ -485,6 +485,13 @@ static void update_http_open(const struct up *up, struct raft_spec *spec)
     }
 
     bool runs_open = spec->http_open || runs_with_open_variable(call);
+    if (runs_open && raft_spec_has_servers(spec)) {
+        fatal(call, EXIT_REFUSED,
+              "cluster %s is running, and the ports of its servers and of raftctl's adapters are "
+              "open to every user; stop it with raftctl -c %s down, and try again",
+              call->paths.name, call->paths.name);
+    }
+
     if (runs_open || is_open) {
         fatal(call, EXIT_REFUSED,
               "cluster %s is running and %sserves HTTP to %s; stop it with raftctl -c %s down, and "
