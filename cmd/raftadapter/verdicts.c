@@ -106,6 +106,7 @@ static void write_verdict(const struct raft_program_verdict *verdict,
 
     struct raft_note_verdict earlier =
         raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, check);
+    raft_note_verdict_drop_former(adapter.shm, &earlier);
     if (earlier.text == nullptr) {
         raft_note_verdict_write(adapter.shm, RAFT_NOTE_BY_ADAPTER, check, note);
     }

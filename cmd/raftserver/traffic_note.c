@@ -237,6 +237,7 @@ bool traffic_note_has_verdict(void *context)
 {
     struct raft_note_verdict verdict =
         raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, RAFT_LIVE_ELECTION);
+    raft_note_verdict_drop_former(adapter.shm, &verdict);
     bool exists = verdict.text != nullptr;
     (void)context;
     raft_note_verdict_finish(&verdict);

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "notes/note_keys.h"
+#include "shm/run.h"
 
 static_assert((int)RAFT_LIVE_COUNT <= (int)RAFT_SHM_NOTE_CHECKS, "each check has a note");
 
@@ -23,6 +24,7 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_verdict, is_after_file_edit, "edited_files"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_verdict, zero_us, "zero_us"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_verdict, end_us, "end_us"), .is_optional = true},
+    {RAFT_NOTE_KEY(raft_note_verdict, restored, "restored"), .is_optional = true},
     {.name = nullptr}};
 
 static const enum raft_shm_note_kind kinds[] = {[RAFT_NOTE_BY_ADAPTER] = RAFT_SHM_NOTE_PROVED,
@@ -89,7 +91,16 @@ struct raft_note_verdict raft_note_verdict_parse(const char *text)
 void raft_note_verdict_write(const struct raft_shm *shm, enum raft_note_finder finder,
                              enum raft_live_check check, const struct raft_note_verdict *verdict)
 {
-    char *text = raft_note_verdict_text(verdict);
+    struct raft_note_verdict earlier = raft_note_verdict_read(shm, finder, check);
+    bool accuses = earlier.text != nullptr && !earlier.is_after_edit;
+    raft_note_verdict_finish(&earlier);
+    if (accuses && verdict->is_after_edit) {
+        return;
+    }
+
+    struct raft_note_verdict dated = *verdict;
+    dated.restored = raft_shm_restored(shm);
+    char *text = raft_note_verdict_text(&dated);
     (void)raft_shm_note_write(shm, kinds[finder], check, text);
     free(text);
 }
@@ -101,6 +112,13 @@ struct raft_note_verdict raft_note_verdict_read(const struct raft_shm *shm,
     char text[RAFT_SHM_NOTE_BYTES];
     (void)raft_shm_note_read(shm, kinds[finder], check, text);
     return raft_note_verdict_parse(text);
+}
+
+void raft_note_verdict_drop_former(const struct raft_shm *shm, struct raft_note_verdict *verdict)
+{
+    if (verdict->restored < raft_shm_restored(shm)) {
+        raft_note_verdict_finish(verdict);
+    }
 }
 
 /* -- evidence, stored as "INDEX TERM LINE" ----------------------------------------------------- */

@@ -3,6 +3,8 @@
  * A "verdict" is the first failure of a check (live/live.h). It is kept as a note (shm/notes.h), so
  * that all readers agree, and the archive keeps the same text. The simulator describes a broken
  * rule of a user's program with the same struct.
+ *
+ * A verdict outlasts a restore, but a failure on the restored data may replace it.
  */
 #ifndef RAFT_NOTES_VERDICT_H
 #define RAFT_NOTES_VERDICT_H
@@ -22,6 +24,7 @@ struct raft_note_verdict {
     int64_t time_ms;            /* cluster time at which it was found; -1 = unknown */
     bool is_after_edit;         /* an edit by hand may be its cause, so it accuses nobody */
     bool is_after_file_edit;    /* that edit has changed files, which a test need not expect */
+    uint64_t restored;          /* raft_shm_restored() when it was stored */
     /* For a proof with times, in microseconds of raft_shm_wall(); else 0. */
     uint64_t zero_us; /* from which they count */
     uint64_t end_us;  /* of its last answer */
@@ -46,11 +49,16 @@ enum raft_note_finder {
     RAFT_NOTE_BY_ADAPTER, /* the process that runs a user's program as a node */
     RAFT_NOTE_BY_COMMAND
 };
+
+/* Replaces the note, except that a verdict after an edit never replaces one that accuses. */
 void raft_note_verdict_write(const struct raft_shm *shm, enum raft_note_finder finder,
                              enum raft_live_check check, const struct raft_note_verdict *verdict);
 struct raft_note_verdict raft_note_verdict_read(const struct raft_shm *shm,
                                                 enum raft_note_finder finder,
                                                 enum raft_live_check check);
+
+/* Drops a verdict that was read, if it is about the data from before the last restore. */
+void raft_note_verdict_drop_former(const struct raft_shm *shm, struct raft_note_verdict *verdict);
 
 /* -- evidence: the lines that a later verdict may quote ---------------------------------------- */
 

@@ -22,7 +22,7 @@ struct raft_run_audit {
     struct raft_archive *events;    /* nullptr = the cluster is exempt */
     struct raft_view_checks checks; /* They get only the events. */
     uint64_t history;               /* the seq at which the terms last began anew */
-    uint32_t failed;                /* mask of the checks that an event has failed */
+    uint32_t failed; /* mask of the checks that an event has failed since the last restore */
 };
 
 struct ledger_path {
@@ -246,6 +246,10 @@ static void take_event(struct raft_supervisor *supervisor, const struct raft_shm
         supervisor->audit->history = event->seq;
     }
 
+    if (event->data.change == RAFT_SHM_CHANGE_RESTORED) {
+        supervisor->audit->failed = 0;
+    }
+
     /* These are most events of a busy cluster, and no check reads them. */
     if (event->type != RAFT_SHM_EVENT_SUBSTATE && event->type != RAFT_SHM_EVENT_TRACE) {
         check_event(supervisor, event);
@@ -298,7 +302,8 @@ static void enter_result(const struct raft_supervisor *supervisor,
     /* The table keeps a check's first failure, which the events may have shown already. */
     bool is_after_edit = checks->verdicts[check].is_after_file_edit;
     if ((result.state == RAFT_LIVE_BROKEN || is_after_edit) && (audit->failed >> check & 1) == 0) {
-        enter_violation(supervisor, check, 0, 0, result.text, is_after_edit);
+        enter_violation(supervisor, check, raft_shm_restored(supervisor->shm), 0, result.text,
+                        is_after_edit);
     }
 
     if (checks->doubts[check][0] != '\0') {
@@ -318,6 +323,7 @@ bool raft_audit_inspect(struct raft_supervisor *supervisor)
     /* In this order, the events include each one that this read has seen. */
     struct raft_view_checks checks;
     raft_view_checks_init(&checks);
+    checks.omits_former = true; /* The restore has entered them. */
     raft_view_checks_read(&checks, supervisor->shm);
     raft_audit_follow(supervisor);
 

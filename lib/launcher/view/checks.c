@@ -51,16 +51,28 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
     }
 }
 
+static struct raft_note_verdict read_verdict(const struct raft_shm *shm,
+                                             enum raft_note_finder finder,
+                                             enum raft_live_check check, bool omits_former)
+{
+    struct raft_note_verdict verdict = raft_note_verdict_read(shm, finder, check);
+    if (omits_former) {
+        raft_note_verdict_drop_former(shm, &verdict);
+    }
+    return verdict;
+}
+
 /* Returns the check's stored verdict, if it has one. That of an adapter has the better proof,
  * unless an edit explains it. */
-static struct raft_note_verdict load_verdict(const struct raft_shm *shm, enum raft_live_check check)
+static struct raft_note_verdict load_verdict(const struct raft_shm *shm, enum raft_live_check check,
+                                             bool omits_former)
 {
-    struct raft_note_verdict verdict = raft_note_verdict_read(shm, RAFT_NOTE_BY_ADAPTER, check);
+    struct raft_note_verdict verdict = read_verdict(shm, RAFT_NOTE_BY_ADAPTER, check, omits_former);
     if (verdict.text != nullptr && !verdict.is_after_edit) {
         return verdict;
     }
 
-    struct raft_note_verdict other = raft_note_verdict_read(shm, RAFT_NOTE_BY_COMMAND, check);
+    struct raft_note_verdict other = read_verdict(shm, RAFT_NOTE_BY_COMMAND, check, omits_former);
     if (verdict.text != nullptr && (other.text == nullptr || other.is_after_edit)) {
         raft_note_verdict_finish(&other);
         return verdict;
@@ -71,11 +83,11 @@ static struct raft_note_verdict load_verdict(const struct raft_shm *shm, enum ra
 }
 
 /* Returns the mask of the checks whose verdict no edit can explain. */
-static uint32_t find_failed_before_edit(const struct raft_shm *shm)
+static uint32_t find_failed_before_edit(const struct raft_shm *shm, bool omits_former)
 {
     uint32_t failed = 0;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        struct raft_note_verdict verdict = load_verdict(shm, check);
+        struct raft_note_verdict verdict = load_verdict(shm, check, omits_former);
         if (verdict.text != nullptr && !verdict.is_after_edit) {
             failed |= 1U << check;
         }
@@ -98,8 +110,11 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
                              const struct raft_view_rule *rule)
 {
     struct raft_note_verdict *known = &checks->verdicts[check];
-    struct raft_note_verdict verdict = load_verdict(shm, check);
     const struct raft_view_rule details = rule != nullptr ? *rule : (struct raft_view_rule){0};
+
+    /* Clients see the present data, so their finding is never a copy of a former verdict. */
+    struct raft_note_verdict verdict =
+        load_verdict(shm, check, checks->omits_former || details.is_of_clients);
 
     /* What clients have seen replaces a violation that accuses nobody. */
     if (details.is_of_clients) {
@@ -469,7 +484,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     checks->is_reading = true;
 
     if (raft_shm_is_edited(shm)) { /* Last, because `edited` is set before a node is changed. */
-        uint32_t standing = contradicted | find_failed_before_edit(shm);
+        uint32_t standing = contradicted | find_failed_before_edit(shm, checks->omits_former);
         if (raft_note_edits_only_files(shm)) {
             raft_live_suspend(checks->live, RAFT_NOTE_CHECKS_OF_FILES & ~standing);
         } else {
@@ -487,7 +502,7 @@ void raft_view_checks_event(struct raft_view_checks *checks, const struct raft_s
         raft_live_forget_terms(live);
     } else if (event->data.change == RAFT_SHM_CHANGE_RESTORED) {
         /* An edit may explain a failure. Those that preceded the edit are stored. */
-        raft_live_begin_anew(live, event->restored.was_edited == 0);
+        raft_live_begin_anew(live, event->restored.was_edited == 0 && !checks->omits_former);
         checks->restored = event->seq;
     } else if (event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER) {
         raft_live_leader(live, event->node, event->role.term);

@@ -21,6 +21,7 @@ struct raft_view_checks {
     struct raft_shm_cursor cursor; /* of the next event */
     uint64_t restored; /* the seq of the restore at which the checks began anew; 0 = none */
     bool is_reading;   /* there was a first read */
+    bool omits_former; /* The owner sets it to ignore the failures from before the last restore. */
     struct raft_note_verdict verdicts[RAFT_LIVE_COUNT]; /* of the checks that have failed */
     /* A violation that a node has seen, why it is not proved, and how to settle it; "" = none. */
     char doubts[RAFT_LIVE_COUNT][512];

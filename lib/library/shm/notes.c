@@ -154,9 +154,9 @@ static void forget_notes(const struct raft_shm *shm, enum raft_shm_note_kind kin
 void raft_shm_notes_forget_data(const struct raft_shm *shm)
 {
     static const enum raft_shm_note_kind kinds[] = {
-        RAFT_SHM_NOTE_GROUP,      RAFT_SHM_NOTE_APPLIED,    RAFT_SHM_NOTE_PROBED,
-        RAFT_SHM_NOTE_LEADERSHIP, RAFT_SHM_NOTE_ADVICE,     RAFT_SHM_NOTE_SPACE,
-        RAFT_SHM_NOTE_UNVERIFIED, RAFT_SHM_NOTE_NO_SNAPSHOT};
+        RAFT_SHM_NOTE_GROUP,      RAFT_SHM_NOTE_APPLIED,     RAFT_SHM_NOTE_PROBED,
+        RAFT_SHM_NOTE_LEADERSHIP, RAFT_SHM_NOTE_ADVICE,      RAFT_SHM_NOTE_SPACE,
+        RAFT_SHM_NOTE_UNVERIFIED, RAFT_SHM_NOTE_NO_SNAPSHOT, RAFT_SHM_NOTE_CONTRADICTED};
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         forget_notes(shm, kinds[i]);
     }
