@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "advice/advice.h"
+#include "backup/backup.h"
 #include "base/assert.h"
 #include "command/arguments.h"
 #include "command/ignored_options.h"
@@ -17,6 +18,7 @@
 #include "output/print.h"
 #include "project/cluster_file.h"
 #include "project/project.h"
+#include "review/review.h"
 #include "test/home.h"
 
 static void parse_command_line(struct call *call, int argc, char **argv);
@@ -36,6 +38,21 @@ static void read_line(struct call *call, int argc, char **argv)
     call->argv = call->options.argv;
 
     check_json(call);
+}
+
+/* Returns whether the command may cause a new incident. Requests of clients and steps in time only
+ * let an earlier one unfold. */
+static bool changes_cluster(const struct call *call)
+{
+    const struct command *command = call->command;
+    if (command == &command_member) {
+        return call->argc > 0 && strcmp(call->argv[0], "ls") != 0;
+    }
+
+    if (command->group == GROUP_NODES || command->group == GROUP_FAULTS) {
+        return command != &command_faults;
+    }
+    return command == &command_up || command == &command_restore || command == &command_poke;
 }
 
 int command_line_run(struct call *call, int argc, char **argv)
@@ -65,6 +82,10 @@ int command_line_run(struct call *call, int argc, char **argv)
     }
 
     test_create_ledger();
+    if (changes_cluster(call)) {
+        review_before_change(call);
+    }
+
     judging_begin(call, argc, argv);
     return needs_line_run(call);
 }

@@ -99,8 +99,19 @@ static void allow_in_scope(const struct raft_ledger *ledger, const struct raft_l
     }
 }
 
-static void allow_once(const struct raft_ledger_line *allow, struct raft_ledger_verdict *verdict)
+static const struct raft_ledger_line *find_next_change(const struct raft_ledger *ledger,
+                                                       const struct raft_ledger_line *line)
 {
+    while (line < ledger->lines + ledger->count && line->mark != RAFT_LEDGER_CHANGE) {
+        line++;
+    }
+    return line;
+}
+
+static void allow_once(const struct raft_ledger *ledger, const struct raft_ledger_line *allow,
+                       struct raft_ledger_verdict *verdict)
+{
+    const struct raft_ledger_line *end = nullptr; /* of the incident, once that has begun */
     uint64_t excused_checks = 0;
     for (size_t i = 0; i < verdict->count; i++) {
         struct raft_ledger_finding *finding = &verdict->findings[i];
@@ -108,9 +119,13 @@ static void allow_once(const struct raft_ledger_line *allow, struct raft_ledger_
             continue;
         }
 
-        /* A check that fails again belongs to the next incident. */
+        if (end == nullptr) {
+            end = find_next_change(ledger, finding->line);
+        }
+
+        /* A check that fails again, or after a change, belongs to the next incident. */
         uint64_t check = UINT64_C(1) << (finding->line->number % 64);
-        if ((excused_checks & check) != 0) {
+        if ((excused_checks & check) != 0 || finding->line > end) {
             return;
         }
 
@@ -136,7 +151,7 @@ struct raft_ledger_verdict raft_ledger_judge(const struct raft_ledger *ledger,
     }
     for (size_t i = 0; i < ledger->count; i++) {
         if (ledger->lines[i].mark == RAFT_LEDGER_ALLOW_ONCE) {
-            allow_once(&ledger->lines[i], &verdict);
+            allow_once(ledger, &ledger->lines[i], &verdict);
         }
     }
 

@@ -8,7 +8,7 @@
  * no BEGIN, or the line has no key, it excuses them in the whole ledger.
  *
  * ALLOW_ONCE excuses the next problem of its kind that nothing else excuses. One incident may fail
- * several checks, so it excuses the next violation of each check.
+ * several checks, so it excuses one violation of each check, from the first one to the next CHANGE.
  */
 #ifndef RAFT_LEDGER_JUDGE_H
 #define RAFT_LEDGER_JUDGE_H

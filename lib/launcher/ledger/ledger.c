@@ -26,7 +26,8 @@ static const char *const words[RAFT_LEDGER_MARKS] = {
     [RAFT_LEDGER_UNKNOWN] = "unknown",     [RAFT_LEDGER_CRASH] = "crash",
     [RAFT_LEDGER_VIOLATION] = "violation", [RAFT_LEDGER_OPEN] = "open",
     [RAFT_LEDGER_BEGIN] = "begin",         [RAFT_LEDGER_END] = "end",
-    [RAFT_LEDGER_ALLOW] = "allow",         [RAFT_LEDGER_ALLOW_ONCE] = "allow-once"};
+    [RAFT_LEDGER_ALLOW] = "allow",         [RAFT_LEDGER_ALLOW_ONCE] = "allow-once",
+    [RAFT_LEDGER_CHANGE] = "change"};
 
 struct key_word {
     char text[RAFT_LEDGER_KEY_BYTES];

@@ -42,6 +42,8 @@ enum raft_ledger_mark {
     RAFT_LEDGER_END,
     RAFT_LEDGER_ALLOW,
     RAFT_LEDGER_ALLOW_ONCE,
+
+    RAFT_LEDGER_CHANGE, /* a command of the test is about to change a cluster */
     RAFT_LEDGER_MARKS
 };
 

@@ -334,6 +334,12 @@ static bool copy_match(const struct step_request *request, enum raft_recipe_rule
 static void take_replica_answer(const struct step_request *request,
                                 struct raft_probe_answer *answer)
 {
+    /* A server that has not responded may do so later. */
+    if (answer->failure != nullptr && !answer->is_too_large) {
+        finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
+        return;
+    }
+
     if (!answer->is_success) {
         reject(request, "", answer);
         return;

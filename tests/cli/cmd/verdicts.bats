@@ -38,11 +38,17 @@ ATtest "stdio" { stdio crashes; raftctl stop n1; }
 ATtest "end" { stdio crashes; }
 ATtest "term" { stdio crashes; raftctl kill -s TERM n1; }
 ATtest "asked" { stdio crashes; raftctl kill -s SEGV n1; }
+ATtest "wrapped stdio" { cluster_up 1 -- bash -c '"$@"; exit $?' - python3 "$PWD/node.py" crashes "$OWN/raft.py"; raftctl stop n1; }
+ATtest "wrapped server" {
+  cluster_up 2 -- sh -c '"$@"; exit $?' - python3 "$PWD/node.py" crashes "$OWN/socket_raft.py" {host}:{port} {peers}
+  raftctl stop n1
+  raftctl kill n2
+}
 ATtest "fails" { server fails; raftctl stop n1; raftctl events | grep 'exit code 3'; }
 END
   run -1 as_user OWN="$CHECKOUT/clusters/own" "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(results)" "not ok 1 server,not ok 2 stdio,not ok 3 end,not ok 4 term,ok 5 asked,ok 6 fails"
-  assert_equal "$(grep -c 'raftctl allow crash$' <<< "$output")" 4
+  assert_equal "$(results)" "not ok 1 server,not ok 2 stdio,not ok 3 end,not ok 4 term,ok 5 asked,not ok 6 wrapped stdio,not ok 7 wrapped server,ok 8 fails"
+  assert_equal "$(grep -c 'raftctl allow crash$' <<< "$output")" 6
   assert [ -e seen ]
   assert_line --partial 'note: the program of n1 failed while it shut down'
 }
@@ -87,4 +93,21 @@ END
   assert_equal "$(grep -oP '^# \K(allowed: )?(?=cluster default is UNSAFE)|(?<=both lead )term \d$' <<< "$output" | head -n 3 | paste -sd' ')" \
     'allowed:  term 1 term 2'
   assert_equal "$(grep -c '^# cluster default is UNSAFE' <<< "$output")" 1
+}
+
+@test "under raftctl test, one allowance covers the checks that fail before the next change of the cluster" {
+  write_store
+  echo "hash: {command: 'sh -c \"cat $PWD/hash.{id}\" {revision}', revision: '^(\d+)', value: 'is (\w+)'}" >> store.yaml
+  # incidents COMMAND: two leaders in one term, then the command, then different data.
+  incidents() {
+    echo '7 is a' | tee hash.1 > hash.2
+    as_user RAFTCTL_TEST_ARTIFACTS="$PWD/failures" "$RAFTCTL_BIN" test 2 -f store.yaml -- sh -c "raftctl allow violation unused
+      touch rival; while raftctl check > /dev/null; do :; done; rm rival
+      raftctl $1; echo '7 is b' > hash.2"
+  }
+  run -0 incidents faults
+  assert_line --regexp '^allowed: .*state_machine_safety'
+  run -10 incidents 'link all delay=1ms'
+  assert_line --regexp '^allowed: .*election_safety'
+  assert_line --regexp '^cluster .*state_machine_safety'
 }

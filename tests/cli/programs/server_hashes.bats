@@ -7,11 +7,14 @@ load ../helpers.bash
 
 damage() { "$CHECKOUT/tests/programs/servers/etcd_damage.py" "$(raftctl port "$1" --format '{folder}')/$1.etcd/member/snap/db" "${@:2}"; }
 
-# up_stand_in [FIELD]: each node prints its file hash.ID. A request for an earlier revision reads hash.ID.REVISION.
-up_stand_in() {
+# write_stand_in [FIELD]: each node prints its file hash.ID. A request for an earlier revision reads hash.ID.REVISION.
+# While hash.ID.mute exists, there is no response. The file hash.ID.late suppresses one response.
+write_stand_in() {
   cat > reply << 'END'
 #!/bin/sh
 file=$(dirname "$0")/hash.$1
+[ ! -e "$file.mute" ] || kill -KILL $$
+! rm "$file.late" 2> /dev/null || kill -KILL $$
 [ "$2" = 0 ] || [ ! -e "$file.$2" ] || file=$file.$2
 sed "s/FLEETING/$$/" "$file"
 END
@@ -22,8 +25,12 @@ probe: {file: log, role: 'is (\w+)'}
 hash: {command: '$PWD/reply {id} {revision}', revision: '^(\d+)', basis: 'on (\w+)', value: 'is (\w+)'}
 ${1-}
 END
-  cluster_up 3 -f recipe.yaml
   echo '7 on 1 is a' | tee hash.1 hash.2 > hash.3
+}
+
+up_stand_in() {
+  write_stand_in "$@"
+  cluster_up 3 -f recipe.yaml
 }
 
 @test "hashes count only at one revision and on one basis, and if a second reading repeats them" {
@@ -62,6 +69,46 @@ END
   kill "${clients[@]}" || true
   wait "${clients[@]}" || true
   assert_output --partial 'n1, n2 and n3 have the same hash'
+}
+
+@test "wait converged goes on until each node has responded, but not if its response is of no use" {
+  up_stand_in
+  echo 'no hash' > hash.3
+  raftctl wait converged
+
+  touch hash.3.mute
+  run -124 raftctl wait converged -t 2
+  assert_output --partial 'n3 was not compared'
+  rm hash.3.mute
+  echo '7 on 1 is a' > hash.3
+  raftctl wait converged
+}
+
+@test "a test compares the replicas before a command destroys them, and again after a restore" {
+  write_stand_in "backup: {command: 'cp $PWD/reply {file}'}
+restore: {command: 'sh -c \"cp $PWD/hash.1 $PWD/hash.3\" {file}'}"
+  write_tests my.bats << 'END'
+setup_file() { cluster_up 3 -f recipe.yaml; raftctl backup saved; }
+teardown_file() { cluster_down; }
+rot() { echo "7 on 1 is $1" > hash.3; }
+ATtest "allowed" { raftctl allow violation; rot first; raftctl check || true; raftctl restore saved --yes; }
+ATtest "sound" { raftctl restart n3; }
+ATtest "restore" { rot second; raftctl restore saved --yes; }
+ATtest "down" { rot third; raftctl down; rot a; raftctl up -d; }
+ATtest "fresh" { rot fourth; raftctl up 3 -d -f recipe.yaml --fresh --force --yes; rot a; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(grep -oP '^# cluster default is UNSAFE.*n3 has the hash \K\w+' <<< "$output" | paste -sd' ')" 'second third fourth'
+}
+
+@test "the end of a test waits for the hash of a node that has just started" {
+  write_stand_in
+  write_tests my.bats << 'END'
+teardown() { cluster_down; }
+ATtest "rots" { cluster_up 3 -f recipe.yaml; echo '7 on 1 is b' > hash.3; touch hash.3.late; raftctl restart n3; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_output --partial 'the data of n3 differs'
 }
 
 @test "a hash step needs its revision" {

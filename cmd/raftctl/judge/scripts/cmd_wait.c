@@ -110,7 +110,7 @@ const struct command command_assert = {
 };
 
 enum { TIMEOUT_MS = 30000 };
-enum { COMPARE_MS = 1000 };     /* between two comparisons of replicas that differ */
+enum { COMPARE_MS = 1000 }; /* between two comparisons of replicas that differ or do not respond */
 enum { RECHECK_NS = 10000000 }; /* A commit does not ring the bell. */
 
 static void parse_condition(const struct call *call, int argc, const char *const *argv,
@@ -333,7 +333,8 @@ static const char *find_difference(struct call *call, const struct raft_conditio
         return nullptr;
     }
 
-    if (replicas.result != REPLICAS_DIFFERENT || raft_clock_ms() >= compared_ms + COMPARE_MS) {
+    bool was_obstacle = replicas.result == REPLICAS_DIFFERENT || replicas.is_unanswered;
+    if (!was_obstacle || raft_clock_ms() >= compared_ms + COMPARE_MS) {
         replicas = replicas_compare(call, REPLICAS_PATIENTLY);
         compared_ms = raft_clock_ms();
     }
@@ -378,7 +379,16 @@ static const char *find_obstacle(struct call *call, const struct waiting *waitin
         obstacle = open_bound_find(&goal_bound);
         obstacle = obstacle != nullptr ? obstacle : open_bound_find(&or_fail_bound);
     }
-    return obstacle != nullptr ? obstacle : find_difference(call, waiting->condition);
+    if (obstacle == nullptr) {
+        obstacle = find_difference(call, waiting->condition);
+    }
+
+    /* A node that has not responded may be the one that differs. */
+    if (obstacle == nullptr && replicas.is_unanswered &&
+        depends_on(waiting->condition, 1U << RAFT_CONDITION_CONVERGED)) {
+        obstacle = replicas.gap;
+    }
+    return obstacle;
 }
 
 static int run_wait(struct call *call)

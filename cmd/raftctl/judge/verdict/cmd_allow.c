@@ -20,7 +20,7 @@ const struct command command_allow = {
                "`raftctl test`. Other tests on the same cluster are not covered, unless you run\n"
                "it in `setup_file` or in a fixture that they share. Under `raftctl test`, one\n"
                "call excuses one later problem: one crash, one warning, or the checks that one\n"
-               "incident fails.\n"
+               "incident fails before the next command that changes the cluster.\n"
                "  `violation`  An invariant of Raft is violated.\n"
                "  `crash`      A node crashes.\n"
                "  `warning`    The test may not have tested anything.\n"

@@ -58,7 +58,10 @@ int finish_stop(const struct call *call)
 {
     /* A server that is cut off waits for its peers, which is of no use for data that is deleted. */
     const char *down[] = {"raftctl", "-q", "down", "--all", "--timeout", "2", nullptr};
-    return self_command_run(call, &(struct self_command){.argv = down});
+    review_set_done(true);
+    int code = self_command_run(call, &(struct self_command){.argv = down});
+    review_set_done(false);
+    return code;
 }
 
 static int keep_cluster(struct call *call, const struct test_end *end)

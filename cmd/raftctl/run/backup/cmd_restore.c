@@ -16,6 +16,7 @@
 #include "data/history.h"
 #include "project/cluster_file.h"
 #include "project/project.h"
+#include "review/review.h"
 #include "spec/data_copy.h"
 #include "state/node_warnings.h"
 #include "up/up.h"
@@ -346,6 +347,7 @@ static void begin_for_servers(struct call *call, struct raft_spec *spec,
     }
 
     read_request_await(call, READ_REQUEST_RESTORE);
+    review_before_loss(call);
 
     must(call_spec(call, spec)); /* The members may have changed while this command waited. */
     server_restore_begin(call, spec, swap);

@@ -10,6 +10,7 @@
 #include "project/clusters.h"
 #include "project/needs.h"
 #include "project/project.h"
+#include "review/review.h"
 #include "spec/processes.h"
 #include "spec/running.h"
 #include "supervisor/supervisor.h"
@@ -83,6 +84,8 @@ static void clear_run_files(struct call *call)
 /* The control protocol is the same in all versions; if it fails, signals end the processes. */
 int down_end_processes(struct call *call, uint32_t grace)
 {
+    review_before_loss(call);
+
     if (try_down(call, grace)) {
         await_supervisor_end(call);
     } else {
@@ -141,6 +144,8 @@ static int stop_cluster(struct call *call)
         }
         return EXIT_DONE;
     }
+
+    review_before_loss(call);
 
     code = send_to_supervisor(call, make_request(call, grace), grace + ANSWER_MS, &call->answer);
     if (code == EXIT_DONE) {

@@ -4,17 +4,23 @@
 #include "review/replicas.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "app/kv.h"
 #include "base/assert.h"
+#include "base/clock.h"
 #include "data/ask.h"
+#include "shm/reach.h"
 #include "spec/recipe_order.h"
 
 /* Two readings are not comparable if a compaction falls between them, so there are some rounds. */
 enum { ROUNDS = 3, POSITION_MS = 3000, WHY_BYTES = 320 };
+
+/* For so long after its start, a node that does not respond is taken to be starting. */
+enum { START_MS = 10000, RETRY_MS = 50 };
 
 #define CAUSES                                                                                     \
     "a bug in the server, or between two of its versions, has made a node skip, repeat or "        \
@@ -26,7 +32,8 @@ struct replica {
     raft_id id;
     uint64_t incarnation;
     struct raft_client *client;
-    bool has_position; /* the recipe has that step */
+    bool has_position;  /* the recipe has that step */
+    bool is_unanswered; /* its last step has got no response from the server */
     enum standing standing;
     struct raft_recipe_replica position; /* at the beginning of the round */
     struct raft_recipe_replica hash;     /* of the newest revision at that time */
@@ -52,7 +59,8 @@ static bool run_step(struct replica *node, struct raft_recipe_order order,
     ask_send(node->client, raft_recipe_order_encode(order, bytes), RAFT_READ_LOCAL, &target,
              &answer);
 
-    if (answer.outcome != RAFT_CLIENT_OK || answer.result.bytes == 0) {
+    node->is_unanswered = answer.outcome != RAFT_CLIENT_OK;
+    if (node->is_unanswered || answer.result.bytes == 0) {
         char reason[ASK_REASON_BYTES];
         ask_describe_failure(&answer, reason);
         raft_text_escape(ask_span(reason), node->why, sizeof node->why);
@@ -281,10 +289,12 @@ static struct replicas conclude(const struct replica_set *all)
         return found;
     }
 
-    for (uint32_t i = 0; i < all->count && found.gap[0] == 0; i++) {
-        if (all->list[i].standing != SAME) {
+    for (const struct replica *node = all->list; node < all->list + all->count; node++) {
+        bool is_first = found.gap[0] == 0 || (node->is_unanswered && !found.is_unanswered);
+        if (node->standing != SAME && is_first) {
             raft_text_format(found.gap, sizeof found.gap, "the data of n%u was not compared: %s",
-                             all->list[i].id, all->list[i].why);
+                             node->id, node->why);
+            found.is_unanswered = node->is_unanswered;
         }
     }
 
@@ -401,6 +411,55 @@ static void store_verdict(const struct raft_shm *shm, const char *text)
     raft_view_checks_finish(&checks);
 }
 
+static struct replicas compare_once(struct call *call, const struct raft_recipe *recipe,
+                                    enum replicas_pace pace, struct replica_set *all)
+{
+    all->count = 0;
+    open_nodes(call, recipe, pace, all);
+
+    const struct replicas found = compare_nodes(call, all);
+    for (uint32_t i = 0; i < all->count; i++) {
+        raft_client_close(&all->list[i].client);
+    }
+    return found;
+}
+
+/* A server may serve nothing until it has joined a majority, so only then is it worth waiting. */
+static bool may_finish_start(const struct call *call, const struct raft_view_node *node)
+{
+    const struct raft_view *view = call->view;
+    uint64_t end_ns = node->service.started + START_MS * UINT64_C(1000000);
+    if (raft_shm_wall(call->shm) >= end_ns || node->frozen || !raft_view_is_voter(node)) {
+        return false;
+    }
+
+    struct raft_reach reach;
+    raft_view_reach(view, &reach);
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (view->nodes[i].process == RAFT_SHM_PROCESS_STARTING) {
+            raft_reach_enable(&reach, view->nodes[i].id);
+        }
+    }
+    return raft_reach_has_majority(&reach, node->id);
+}
+
+static bool lacks_starting_node(const struct call *call, const struct replica_set *all)
+{
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        if (node->process == RAFT_SHM_PROCESS_STARTING && may_finish_start(call, node)) {
+            return true;
+        }
+    }
+
+    for (const struct replica *node = all->list; node < all->list + all->count; node++) {
+        if (node->is_unanswered && may_finish_start(call, raft_view_find(call->view, node->id))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct replicas replicas_compare(struct call *call, enum replicas_pace pace)
 {
     const struct raft_recipe *recipe = find_recipe(call);
@@ -409,10 +468,14 @@ struct replicas replicas_compare(struct call *call, enum replicas_pace pace)
     }
 
     struct replica_set *all = raft_calloc(1, sizeof *all);
-    open_nodes(call, recipe, pace, all);
-    const struct replicas found = compare_nodes(call, all);
-    for (uint32_t i = 0; i < all->count; i++) {
-        raft_client_close(&all->list[i].client);
+    uint64_t end_ms =
+        raft_clock_ms() + START_MS; /* A node that crashes may start again and again. */
+    struct replicas found = compare_once(call, recipe, pace, all);
+    while (pace == REPLICAS_QUICKLY && found.result != REPLICAS_DIFFERENT &&
+           lacks_starting_node(call, all) && raft_clock_ms() < end_ms) {
+        (void)poll(nullptr, 0, RETRY_MS);
+        call_refresh(call);
+        found = compare_once(call, recipe, pace, all);
     }
     free(all);
 

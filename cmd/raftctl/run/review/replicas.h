@@ -24,13 +24,15 @@ enum replicas_result {
 
 struct replicas {
     enum replicas_result result;
-    char text[512]; /* what was found, or why nothing was */
-    char gap[400];  /* why a node that was asked has not been compared; "" = there is none */
+    char text[512];     /* what was found, or why nothing was */
+    char gap[400];      /* why a node that was asked has not been compared; "" = there is none */
+    bool is_unanswered; /* that node has not responded, so another attempt may compare it */
 };
 
 enum replicas_pace {
     REPLICAS_PATIENTLY,
-    REPLICAS_QUICKLY /* leaves out the nodes whose last probe has failed */
+    /* Leaves out the nodes whose last probe has failed, but waits for one that is just starting. */
+    REPLICAS_QUICKLY
 };
 
 /* Compares the nodes of the open cluster. Stores a difference as a verdict of

@@ -16,6 +16,8 @@
 
 enum { REPORT_MS = 3000, RECHECK_NS = 10000000, ANSWER_MS = 30000 };
 
+#define DONE_STEP "reviewed"
+
 void review_skip(const struct call *call)
 {
     char key[RAFT_LEDGER_KEY_BYTES];
@@ -86,6 +88,57 @@ static void await_exit_events(struct call *call)
     }
 }
 
+/* The supervisor finds the verdict in the status table. */
+static void review_replicas(struct call *call)
+{
+    const struct replicas replicas = replicas_compare(call, REPLICAS_QUICKLY);
+    if (replicas.gap[0] != 0) {
+        test_record(TEST_NOTES, "raftctl: note: in cluster %s, %s", call->paths.name, replicas.gap);
+    }
+}
+
+void review_set_done(bool is_done)
+{
+    (void)(is_done ? test_repeats(DONE_STEP) : test_forget(DONE_STEP)); /* the former state */
+}
+
+void review_before_loss(struct call *call)
+{
+    if (!test_is_running() || call->shm == nullptr || test_has_taken(DONE_STEP)) {
+        return;
+    }
+
+    call_refresh(call);
+    review_replicas(call);
+}
+
+static bool allows_one_violation(void)
+{
+    struct raft_ledger ledger = test_read_ledger();
+    bool is_found = false;
+    for (size_t i = 0; i < ledger.count; i++) {
+        const struct raft_ledger_line *line = &ledger.lines[i];
+        is_found |= line->mark == RAFT_LEDGER_ALLOW_ONCE && line->number == RAFT_LEDGER_VIOLATION;
+    }
+
+    raft_ledger_finish(&ledger);
+    return is_found;
+}
+
+void review_before_change(struct call *call)
+{
+    if (!allows_one_violation()) {
+        return;
+    }
+
+    /* Without a supervisor, its findings come later, and count as another incident. */
+    (void)try_supervisor(call, request_new(call, "audit"), ANSWER_MS);
+    raft_json_free(&call->answer);
+
+    /* A failure has marked the ledger as incomplete. */
+    (void)test_write(&(struct raft_ledger_line){.mark = RAFT_LEDGER_CHANGE, .text = call->typed});
+}
+
 int review_cluster(struct call *call)
 {
     mistakes_forgive_nodes(call);
@@ -102,12 +155,7 @@ int review_cluster(struct call *call)
     raft_paths_refused(&call->paths, marker, sizeof marker);
     (void)unlink(marker);
 
-    /* The supervisor finds the verdict in the status table. */
     await_exit_events(call);
-    const struct replicas replicas = replicas_compare(call, REPLICAS_QUICKLY);
-    if (replicas.gap[0] != 0) {
-        test_record(TEST_NOTES, "raftctl: note: in cluster %s, %s", call->paths.name, replicas.gap);
-    }
-
+    review_replicas(call);
     return send_to_supervisor(call, request_new(call, "audit"), ANSWER_MS, &call->answer);
 }

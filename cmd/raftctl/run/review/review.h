@@ -15,6 +15,17 @@ void review_skip(const struct call *call);
 /* Opens the call's cluster, and reviews it if it runs. Returns an exit code. */
 int review_cluster(struct call *call);
 
+/* In a test, compares the replicas of the open cluster, which this command is about to stop or to
+ * replace. */
+void review_before_loss(struct call *call);
+
+/* Says whether the test has just reviewed all its clusters, so that their `down` need not. */
+void review_set_done(bool is_done);
+
+/* Brings the ledger up to date, and ends the incident that an allowance excuses (ledger/judge.h).
+ * Call it before a command changes the cluster. */
+void review_before_change(struct call *call);
+
 /* Records the breakpoints and partitions of the open cluster that seem to have had no effect. */
 void review_effects(const struct call *call);
 

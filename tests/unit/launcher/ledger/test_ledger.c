@@ -76,6 +76,17 @@ static void an_unbounded_allowance_covers_one_later_incident(void **)
     assert_int_equal(JUDGE(ONCE(VIOLATION), VIOLATION(0), VIOLATION(0)), RAFT_LEDGER_VIOLATION);
 }
 
+static void a_change_of_the_cluster_ends_an_incident(void **)
+{
+    const struct raft_ledger_line change = LINE(CHANGE, nullptr);
+    assert_int_equal(JUDGE(ONCE(VIOLATION), change, VIOLATION(0), VIOLATION(1), change),
+                     RAFT_LEDGER_PASSED);
+    assert_int_equal(JUDGE(ONCE(VIOLATION), VIOLATION(0), change, VIOLATION(1)),
+                     RAFT_LEDGER_VIOLATION);
+    assert_int_equal(JUDGE(ONCE(VIOLATION), ONCE(VIOLATION), VIOLATION(0), change, VIOLATION(1)),
+                     RAFT_LEDGER_PASSED);
+}
+
 static void nothing_excuses_a_damaged_ledger(void **)
 {
     char path[TEMP_PATH_BYTES];
@@ -93,6 +104,7 @@ int main(void)
         cmocka_unit_test(the_first_result_of_an_entry_counts),
         cmocka_unit_test(an_allowance_covers_its_scope),
         cmocka_unit_test(an_unbounded_allowance_covers_one_later_incident),
+        cmocka_unit_test(a_change_of_the_cluster_ends_an_incident),
         cmocka_unit_test(nothing_excuses_a_damaged_ledger),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
