@@ -53,7 +53,7 @@ up_with_backup() {
 @test "load continues after a restore, although the backup lacks its topic" {
   cluster_up 1 --app queue
   raftctl backup file
-  raftctl load > /dev/null 3>&- &
+  "$RAFTCTL_BIN" load > /dev/null 3>&- &
   load=$!
   raftctl wait commit+5
 
