@@ -528,7 +528,7 @@ static void drop_pending_values(const struct call *call)
 static bool are_all_down(struct call *call)
 {
     call_refresh(call);
-    return find_down(call).count == call->view->nodes_count;
+    return find_down(call, raft_view_is_down).count == call->view->nodes_count;
 }
 
 int up_start(struct up *up, uint64_t *seq)
