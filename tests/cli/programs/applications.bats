@@ -11,6 +11,17 @@ up_lease() {
   wait_for healthy
 }
 
+until_true() { until "$@"; do poll_pause; done; }
+
+# Kills the process of etcd/n2 behind raftctl's back.
+crash_etcd() {
+  local keeper
+  for keeper in $(pgrep -P "$("$RAFTCTL_BIN" status etcd/n2 -o pid)"); do
+    pgrep -P "$keeper" -x etcd | xargs -r kill -9
+  done
+  "$RAFTCTL_BIN" -c "${RAFTCTL_CLUSTER:-default}.etcd" wait 'down n2'
+}
+
 # example WORD [NAME=VALUE]: runs the one test of lease.bats whose title has this word.
 example() {
   require_pidfd_getfd
@@ -79,6 +90,32 @@ example() {
   raftctl allow warning
 }
 
+@test "data without a cluster.json is neither adopted nor wiped" {
+  mkdir -p data/default.etcd/n1
+  run -2 raftctl up 2 -d -f "$testing/lease.yaml"
+  run raftctl down --wipe --yes
+  [ -d data/default.etcd/n1 ]
+  raftctl allow warning
+}
+
+@test "down --wipe removes what a killed up or down has left of either cluster" {
+  up_lease
+  raftctl down
+  rm data/default.etcd/cluster.json
+  mkdir -p run/default run/default.etcd
+  raftctl down --wipe --yes
+  assert_equal "$(find . -name 'default*')" ""
+
+  mkdir -p data/default
+  touch data/default/key
+  raftctl down --wipe --yes
+  [ ! -e data/default ]
+
+  mkdir -p data/default
+  raftctl down --wipe --yes
+  [ ! -e data/default ]
+}
+
 @test "what cannot work with needs is refused with its reason" {
   up_lease
   for line in 'member add' freeze 'chaos --situations' "sim -f $testing/lease.yaml" '-c default.etcd down'; do
@@ -98,13 +135,39 @@ example() {
   wait_for healthy
 }
 
+@test "chaos cuts off a site" {
+  up_lease
+  "$RAFTCTL_BIN" chaos --seed 1 --for 20s --faults partition > chaos.txt 3>&-
+  grep -E ' partition .* n(.),etcd/n\1$' chaos.txt
+}
+
+@test "a crash of etcd fails chaos" {
+  up_lease
+  "$RAFTCTL_BIN" chaos --faults none --for 10m > chaos.txt 2>&1 3>&- &
+  chaos=$!
+  until_true grep -q '^seed' chaos.txt
+  crash_etcd
+  wait "$chaos" || code=$?
+  assert_equal "$code" 20
+  grep 'etcd/n2 died by itself' chaos.txt
+  raftctl allow crash
+}
+
+@test "a crash of etcd fails a test, which saves the logs of both clusters" {
+  require_pidfd_getfd
+  cp "$testing"/lease.{py,yaml} .
+  { declare -f crash_etcd && echo crash_etcd; } > drill
+  run -20 as_user RAFTCTL_TEST_ARTIFACTS="$PWD/saved" "$RAFTCTL_BIN" test -f lease.yaml -- bash drill
+  assert_output --regexp 'n2 of cluster .*etcd crashed'
+  assert_equal "$(find saved -name n1.log | wc -l)" 2
+}
+
 # Prints the number of keys in a node's directory that chaos writes only once. They lie far above its other keys.
 count_new_keys() {
   find "$RAFTCTL_HOME/data/default/$1" -name 'key[0-9]*' -printf '%f\n' | cut -c4- | sort -n |
     awk 'NR > 1 && $1 - last > 10000 { is_new = 1 } { last = $1; count += is_new } END { print count + 0 }'
 }
 
-until_true() { until "$@"; do poll_pause; done; }
 has_new_keys() { (($(count_new_keys "$1") >= $2)); }
 
 # The nodes keep their writes in files, and never share them. The test sets their roles.

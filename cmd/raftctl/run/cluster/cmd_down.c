@@ -185,8 +185,8 @@ static int stop_and_wipe(struct call *call)
     bool wipes = options_given(&call->options, "wipe");
     int code = wipes ? remove_check(call) : EXIT_DONE;
 
-    /* Leftovers are data without a cluster.json. There is no cluster to stop then. */
-    if (code == EXIT_DONE && !(wipes && remove_has_leftovers(call))) {
+    /* Remains are files without a cluster.json. There is no cluster to stop then. */
+    if (code == EXIT_DONE && !(wipes && remove_has_remains(call))) {
         code = stop_with_needs(call);
     }
 
@@ -284,7 +284,7 @@ static int run_down(struct call *call)
 
     needs_refuse_needed(call);
     if (wipes) {
-        if (!call_exists(call) && !remove_has_leftovers(call)) {
+        if (!call_exists(call) && !remove_has_remains(call)) {
             return call_open(call, true); /* complains that there is no such cluster */
         }
 

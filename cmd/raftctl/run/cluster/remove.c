@@ -188,6 +188,18 @@ bool remove_has_leftovers(const struct call *call)
     return is_found;
 }
 
+bool remove_has_remains(const struct call *call)
+{
+    DIR *files = call_exists(call) ? nullptr : opendir(call->paths.data);
+    bool is_empty = files != nullptr;
+    bool is_found = false;
+    for (const char *name; (name = raft_file_next(&files)) != nullptr;) {
+        is_empty &= strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+        is_found |= is_raftctl_file(name);
+    }
+    return is_empty || is_found;
+}
+
 int remove_check(const struct call *call)
 {
     char original[PATH_MAX];
@@ -227,12 +239,15 @@ static int remove_one(const struct call *call)
     raft_running_find(&call->paths, &running);
     bool has_run_files = running.table[0] != 0 || raft_running_is_left(&call->paths);
 
-    /* Removes cluster.json first. After an interruption, the rest does not count as a cluster. */
+    /* The run files go first, because only cluster.json shows that they are this cluster's. An `up`
+     * that was killed before it started a supervisor has left their directory empty. */
+    code = has_run_files ? remove_tree(call, running.run, TREE_RUN) : EXIT_DONE;
+    (void)rmdir(call->paths.run);
+    (void)rmdir(call->paths.runs); /* fails if other clusters run */
+
+    /* Without cluster.json, what an interruption leaves does not count as a cluster. */
     raft_paths_spec(&call->paths, spec, sizeof spec);
     (void)unlink(spec); /* remove_data() complains if it stays */
-
-    code = has_run_files ? remove_tree(call, running.run, TREE_RUN) : EXIT_DONE;
-    (void)rmdir(call->paths.runs); /* fails if other clusters run */
 
     int data_code = remove_data(call);
     raft_file_close(&lock);
@@ -270,6 +285,14 @@ int remove_cluster(const struct call *call)
     for (uint32_t i = 0; i < needs.count && code == EXIT_DONE; i++) {
         struct call *needed = needs_call(call, &needs.list[i]);
         code = remove_needed(needed);
+        needs_close(&needed);
+    }
+
+    /* The creation or the removal of these may have been killed. */
+    const struct needed_clusters absent = needs_list_absent(call);
+    for (uint32_t i = 0; i < absent.count && code == EXIT_DONE; i++) {
+        struct call *needed = needs_call(call, &absent.list[i]);
+        code = remove_has_remains(needed) ? remove_one(needed) : EXIT_DONE;
         needs_close(&needed);
     }
 

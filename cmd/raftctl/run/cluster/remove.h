@@ -17,6 +17,9 @@ int down_end_processes(struct call *call, uint32_t grace_ms);
  * interrupted, or somebody deleted the file. */
 bool remove_has_leftovers(const struct call *call);
 
+/* The same for any file of raftctl, or an empty directory, which a killed command may leave. */
+bool remove_has_remains(const struct call *call);
+
 /* Complains, and returns an exit code, if the data directory is a link to another cluster's. */
 int remove_check(const struct call *call);
 

@@ -28,7 +28,8 @@ static bool read_own(const struct call *call)
     return raft_stored_peek(path, &own);
 }
 
-struct needed_clusters needs_list(const struct call *call)
+/* Lists the needs whose description is read with this result. */
+static struct needed_clusters list_needs(const struct call *call, enum raft_error result)
 {
     struct needed_clusters needs = {};
     if (!read_own(call)) {
@@ -37,7 +38,7 @@ struct needed_clusters needs_list(const struct call *call)
 
     for (uint32_t i = 0; i < own.needs_count; i++) {
         char unused[256];
-        if (raft_needs_read(&call->paths, &own, i, &other, unused, sizeof unused) == RAFT_OK) {
+        if (raft_needs_read(&call->paths, &own, i, &other, unused, sizeof unused) == result) {
             struct needed_cluster *need = &needs.list[needs.count++];
             raft_text_format(need->name, sizeof need->name, "%s", own.needs[i].name);
             raft_text_format(need->cluster, sizeof need->cluster, "%s", own.needs[i].cluster);
@@ -45,6 +46,16 @@ struct needed_clusters needs_list(const struct call *call)
     }
 
     return needs;
+}
+
+struct needed_clusters needs_list(const struct call *call)
+{
+    return list_needs(call, RAFT_OK);
+}
+
+struct needed_clusters needs_list_absent(const struct call *call)
+{
+    return list_needs(call, RAFT_NOT_FOUND);
 }
 
 struct call *needs_call(const struct call *call, const struct needed_cluster *need)

@@ -21,6 +21,9 @@ struct needed_clusters {
 /* Lists those that exist. A cluster that is no application, or cannot be read, has none. */
 struct needed_clusters needs_list(const struct call *call);
 
+/* Lists those that the application names, but that have no cluster.json. */
+struct needed_clusters needs_list_absent(const struct call *call);
+
 /* Returns a call of the same command on a needed cluster. Release it with needs_close(). */
 struct call *needs_call(const struct call *call, const struct needed_cluster *need);
 void needs_close(struct call **call);

@@ -129,14 +129,27 @@ static void name_cluster(const char *owner, const char *need, char name[RAFT_CLU
     raft_text_format(name, RAFT_CLUSTER_NAME_MAX + 1, "%.12s-%08x.%s", owner, hash, need);
 }
 
+static bool has_leftovers(const struct call *call, const char *name)
+{
+    struct needed_cluster cluster;
+    raft_text_format(cluster.cluster, sizeof cluster.cluster, "%s", name);
+
+    struct call *needed = needs_call(call, &cluster);
+    bool is_found = remove_has_leftovers(needed);
+    needs_close(&needed);
+    return is_found;
+}
+
+/* A new application must not name data without a cluster.json either: its `down --wipe` would take
+ * them for the remains of its own cluster. */
 static enum raft_error check_name(const struct call *call, const struct raft_spec *spec,
-                                  uint32_t need, char *message, size_t message_bytes)
+                                  uint32_t need, bool is_new, char *message, size_t message_bytes)
 {
     static struct raft_spec needed;
     const char *cluster = spec->needs[need].cluster;
     enum raft_error error =
         raft_needs_read(&call->paths, spec, need, &needed, message, message_bytes);
-    if (error == RAFT_EXISTS) {
+    if (error == RAFT_EXISTS || (is_new && has_leftovers(call, cluster))) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID,
             "cluster %s exists, but was not created for this application; give the application "
@@ -158,7 +171,7 @@ enum raft_error up_name_needs(const struct up *up, struct raft_spec *spec, char 
         struct raft_spec_need *need = &spec->needs[i];
         raft_text_format(need->name, sizeof need->name, "%s", recipe.needs[i].name);
         name_cluster(up->call->paths.name, need->name, need->cluster);
-        error = check_name(up->call, spec, i, message, message_bytes);
+        error = check_name(up->call, spec, i, true, message, message_bytes);
     }
 
     return error;
@@ -298,7 +311,8 @@ int up_start_needs(struct up *up)
     read_recipe(call, &application);
     for (uint32_t i = 0; i < application.needs_count; i++) {
         struct raft_spec_need *need = &application.needs[i];
-        must_succeed(call, check_name(call, &application, i, message, sizeof message), message);
+        must_succeed(call, check_name(call, &application, i, false, message, sizeof message),
+                     message);
 
         struct needed_cluster cluster;
         raft_text_format(cluster.cluster, sizeof cluster.cluster, "%s", need->cluster);
