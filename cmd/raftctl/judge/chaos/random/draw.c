@@ -26,6 +26,7 @@ enum { ISOLATE_EVERY = 5, ISOLATE_TIMEOUTS = 4 };
 
 /* An application's timeout is that of its lease, which expires without a contested election. */
 enum { ISOLATE_LEASES = 2 };
+enum { SITE_TURN = 4 }; /* The fourth of those five faults cuts off the site of its leader. */
 
 /* A node may have to start with a held disk or a slow clock, and a start has a time limit. */
 enum { SLOW_MS_MAX = 10000 };
@@ -265,11 +266,18 @@ void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_faul
     plan->at_ms += draw_ms(plan, GAP_MIN, GAP_MAX);
 
     /* A write that is answered before its commit is lost only if the leader is cut off. */
-    if (plan->isolate_ms != 0 && (faults & RAFT_FAULT_BIT(PARTITION)) != 0 &&
-        plan->drawn++ % ISOLATE_EVERY == 0) {
+    bool may_isolate = plan->isolate_ms != 0 && (faults & RAFT_FAULT_BIT(PARTITION)) != 0;
+    if (may_isolate && plan->drawn++ % ISOLATE_EVERY == 0) {
         *fault = (struct chaos_fault){plan->at_ms, plan->isolate_ms, RAFT_FAULT_PARTITION,
                                       .is_leader = true};
         append(fault->words, sizeof fault->words, "isolate n%u", draw_node(plan));
+        return;
+    }
+
+    /* A run has few faults, so the loss of the leader's site is not left to chance. */
+    if (may_isolate && plan->needed != 0 && plan->drawn % ISOLATE_EVERY == SITE_TURN) {
+        *fault = (struct chaos_fault){plan->at_ms, plan->isolate_ms,  RAFT_FAULT_PARTITION,
+                                      .nodes = 1,  .is_leader = true, .is_site = true};
         return;
     }
 
