@@ -137,8 +137,11 @@ example() {
 
 @test "chaos cuts off a site" {
   up_lease
-  "$RAFTCTL_BIN" chaos --seed 1 --for 20s --faults partition > chaos.txt 3>&-
-  grep -E ' partition .* n(.),etcd/n\1$' chaos.txt
+  "$RAFTCTL_BIN" chaos --seed 1 --for 10m --faults partition > chaos.txt 3>&- &
+  chaos=$!
+  until_true grep -qE ' partition .* n(.),etcd/n\1$' chaos.txt
+  kill -TERM "$chaos"
+  wait "$chaos"
 }
 
 @test "a crash of etcd fails chaos" {

@@ -26,7 +26,7 @@ enum { ISOLATE_EVERY = 5, ISOLATE_TIMEOUTS = 4 };
 
 /* An application's timeout is that of its lease, which expires without a contested election. */
 enum { ISOLATE_LEASES = 2 };
-enum { SITE_TURN = 4 }; /* The fourth of those five faults cuts off the site of its leader. */
+enum { SITE_TURN = 3 }; /* The third of those five faults cuts off the site of its leader. */
 
 /* A node may have to start with a held disk or a slow clock, and a start has a time limit. */
 enum { SLOW_MS_MAX = 10000 };
@@ -257,6 +257,16 @@ static bool draw_needed_fault(struct chaos_plan *plan, uint64_t faults, struct c
     return (faults >> fault->kind & 1) != 0;
 }
 
+/* A lease outlasts the gaps between faults. Without a pause, the next faults would hit the
+ * successor of an application's leader before it takes over, and the run would be one long outage.
+ */
+static void leave_time_for_failover(struct chaos_plan *plan)
+{
+    if (plan->needed != 0) {
+        plan->at_ms += plan->isolate_ms;
+    }
+}
+
 void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_fault *fault)
 {
     /* A single node has no links, except to the clusters that it needs. */
@@ -271,6 +281,7 @@ void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_faul
         *fault = (struct chaos_fault){plan->at_ms, plan->isolate_ms, RAFT_FAULT_PARTITION,
                                       .is_leader = true};
         append(fault->words, sizeof fault->words, "isolate n%u", draw_node(plan));
+        leave_time_for_failover(plan);
         return;
     }
 
@@ -278,6 +289,7 @@ void chaos_plan_next(struct chaos_plan *plan, uint64_t faults, struct chaos_faul
     if (may_isolate && plan->needed != 0 && plan->drawn % ISOLATE_EVERY == SITE_TURN) {
         *fault = (struct chaos_fault){plan->at_ms, plan->isolate_ms,  RAFT_FAULT_PARTITION,
                                       .nodes = 1,  .is_leader = true, .is_site = true};
+        leave_time_for_failover(plan);
         return;
     }
 
