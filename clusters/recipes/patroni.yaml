@@ -12,8 +12,9 @@ notice: 'connect to the primary with: psql "postgresql://postgres@$(raftctl port
 client: '{host}:{port}'
 election_timeout_ms: 12000
 # Patroni does not answer while it hangs, so PostgreSQL is asked. A server that accepts no connections yet is a candidate.
+# With --synchronous, so is a standby that is not synchronous yet, because it could not take over safely.
 probe: {session: '/usr/bin/python3 {folder}/client.py {host} {port}', send: '[]', role: .role}
-roles: {primary: leader, standby: follower, closed: candidate}
+roles: {primary: leader, standby: follower, closed: candidate, asynchronous: candidate}
 put: {session: '/usr/bin/python3 {folder}/client.py {host} {port}', send: '["{key}", "{value}"]', ok: .stored, refused: .refused}
 get: {session: '/usr/bin/python3 {folder}/client.py {host} {port}', send: '["{key}"]', value: .value, missing: .missing, refused: .refused}
 reads: linearizable
@@ -42,7 +43,8 @@ files:
     etcd3: {hosts: '{etcd.hosts}'}
     restapi: {listen: '{host}:{port2}', connect_address: '{host}:{port2}'}
     bootstrap:
-      dcs: {ttl: 12, loop_wait: 2, retry_timeout: 4, synchronous_mode: SYNCHRONOUS, postgresql: {use_pg_rewind: true}}
+      dcs: {ttl: 12, loop_wait: 2, retry_timeout: 4, postgresql: {use_pg_rewind: true},
+            synchronous_mode: SYNCHRONOUS, synchronous_node_count: {count}}
       initdb: [no-sync, {auth: trust}, {locale: C}, {encoding: UTF8}]
       post_bootstrap: psql -X -c 'create table raftctl (key text primary key, value text)'
     postgresql:
@@ -56,11 +58,23 @@ files:
       authentication: {superuser: {username: postgres}, replication: {username: postgres}}
   client.py: |
     """Answers each line of JSON: [] with the role, [KEY] with its value, [KEY, VALUE] by storing it."""
-    import json, select, sys
+    import contextlib, http.client, json, pathlib, select, sys
     import psycopg2
 
     CLOSED = ("Connection refused", "the database system is")
     REFUSED = ("25006", "42P01")  # The server is a standby, or has no table yet.
+
+    def name_standby():
+        if pathlib.Path(__file__).with_name("synchronous").read_text() != "true\n":
+            return "standby"
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            with contextlib.closing(http.client.HTTPConnection(sys.argv[1], {port2}, timeout=1)) as patroni:
+                patroni.request("GET", "/sync")
+                response = patroni.getresponse()
+                response.read()
+                if response.status == 200:
+                    return "standby"
+        return "asynchronous"
 
     def serve(cursor, request):
         if len(request) == 2:
@@ -69,7 +83,7 @@ files:
         cursor.execute("select pg_is_in_recovery()")
         is_standby = cursor.fetchone()[0]
         if not request:
-            return {"role": "standby" if is_standby else "primary"}
+            return {"role": name_standby() if is_standby else "primary"}
         if is_standby:
             return {"refused": "it is a standby"}
         cursor.execute("select value from raftctl where key = %s", request)

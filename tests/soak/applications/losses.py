@@ -38,7 +38,6 @@ def find_patroni(node):
 
 def split_brain(old, new):
     """Returns the keys that only the old primary has."""
-    raftctl("wait overlap>3s -t 120")
     query(old, "alter system set default_transaction_read_only = on", "select pg_reload_conf()")
 
     # The writers of both nodes have the same pace, so the old primary's last commit is visible after these.
@@ -47,16 +46,16 @@ def split_brain(old, new):
     return read_new_keys(old) - read_new_keys(new)
 
 
-def compare(resumes):
-    raftctl("wait healthy -t 180")
-    old = raftctl("status leader -o id")
+def hang(old, meanwhile, resumes=False):
+    """Returns the result of `meanwhile`, and what raftctl says: lost and unread writes, and two exit codes."""
     patroni = find_patroni(old)
 
     with subprocess.Popen([RAFTCTL, "--json", "chaos", "--faults", "none", "--for", "10m"], stdout=subprocess.PIPE) as chaos:
         try:
             wait_until(lambda: len(read_new_keys(old)) >= 20, "writes to the primary")
             os.kill(patroni, signal.SIGSTOP)
-            lost = split_brain(old, "n2" if old == "n1" else "n1")
+            raftctl("wait overlap>3s -t 120")
+            result = meanwhile(old, "n2" if old == "n1" else "n1")
             if resumes:
                 os.kill(patroni, signal.SIGCONT)
         finally:
@@ -64,12 +63,35 @@ def compare(resumes):
             output = chaos.communicate()[0]
             os.kill(patroni, signal.SIGCONT)
 
-    writes = json.loads(output.splitlines()[-1]).get("writes", {})
-    overlap = call("assert overlap=0").returncode
-    agrees = len(lost) > 0 and (writes.get("lost"), writes.get("unread"), chaos.returncode, overlap) == (len(lost), 0, 10, 1)
-    print(f"{'agree' if agrees else 'DISAGREE':8} Patroni {'resumes' if resumes else 'hangs on'}: the databases differ in "
-          f"{len(lost)} writes; chaos has {writes}, exit code {chaos.returncode}; overlap=0 exits with {overlap}", flush=True)
+    writes = json.loads(output.splitlines()[-1])["writes"]
+    return result, {"lost": writes["lost"], "unread": writes["unread"], "chaos": chaos.returncode,
+                    "overlap=0": call("assert overlap=0").returncode}
+
+
+def report(agrees, text, said):
+    print(f"{'agree' if agrees else 'DISAGREE':8} {text}; raftctl: {said}", flush=True)
     return agrees
+
+
+def compare(resumes):
+    with application(PATRONI):
+        raftctl("wait healthy -t 180")
+        lost, said = hang(raftctl("status leader -o id"), split_brain, resumes)
+
+    agrees = len(lost) > 0 and said == {"lost": len(lost), "unread": 0, "chaos": 10, "overlap=0": 1}
+    return report(agrees, f"Patroni {'resumes' if resumes else 'stays stopped'}: {len(lost)} writes are lost", said)
+
+
+def compare_synchronous():
+    """The old primary can acknowledge nothing without its standby. It may still serve stale reads."""
+    with application(f"{PATRONI} -- --synchronous"):
+        raftctl("wait healthy -t 180")
+        old = raftctl("status leader -o id")
+        states = query(old, "select sync_state from pg_stat_replication")
+        _, said = hang(old, lambda old, new: None)
+
+    agrees = states == ["sync"] and (said["lost"], said["unread"], said["overlap=0"]) == (0, 0, 1)
+    return report(agrees, f"--synchronous: a healthy cluster has the standbys {states}", said)
 
 
 def run(rounds=1):
@@ -77,9 +99,8 @@ def run(rounds=1):
         return False
 
     results = []
-    for resumes in [False, True] * rounds:
-        with application(PATRONI):
-            results.append(compare(resumes))
+    for _ in range(rounds):
+        results += [compare(resumes=False), compare(resumes=True), compare_synchronous()]
 
     print(f"losses: {sum(results)} of {len(results)} agree", flush=True)
     return all(results)
