@@ -273,7 +273,7 @@ int starter_serve(int starter, const struct raft_paths *paths, struct starter_re
 /* Takes on the directory and the limits of a process, and reads its program. False: see errno. */
 static bool imitate(pid_t peer, char program[PATH_MAX])
 {
-    for (typeof(RLIMIT_CPU) resource = RLIMIT_CPU; resource < RLIM_NLIMITS; resource++) {
+    for (unsigned resource = 0; resource < RLIM_NLIMITS; resource++) {
         struct rlimit limit;
         if (prlimit(peer, resource, nullptr, &limit) == 0) {
             (void)setrlimit(resource, &limit); /* A hard limit above ours stays ours. */

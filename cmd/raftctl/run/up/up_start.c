@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/remove.h"
@@ -509,6 +510,8 @@ static bool lacks_leader(const struct raft_view *view)
  * can take their whole grace period, which is as long as one wait. */
 static void await_shutdown(struct call *call)
 {
+    ASSERT(call->view != nullptr);
+
     enum { WAITS = 2 };
     for (int i = 0; i < WAITS && call->view->supervised && call->view->cluster.going_down != 0;
          i++) {

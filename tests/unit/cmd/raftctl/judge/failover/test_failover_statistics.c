@@ -211,8 +211,9 @@ static void fill_grid(uint32_t rounds)
         result->varied = (struct failover_varied){2, {{"nodes", ""}, {"by", ""}}};
         snprintf(result->varied.list[0].value, FAILOVER_NAME, "%u", 3 + i / 3 * 2);
         snprintf(result->varied.list[1].value, FAILOVER_NAME, "%s", faults[i % 3]);
+        uint32_t row = i / 3;
         while (result->count < rounds) {
-            add_round(result, (i % 3 == 1 ? 900 : 500) + 10 * result->count + i / 3);
+            add_round(result, (i % 3 == 1 ? 900 : 500) + 10 * result->count + row);
         }
     }
 }
