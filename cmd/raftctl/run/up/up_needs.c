@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/file.h"
 #include "base/hash.h"
 #include "children/self_command.h"
 #include "cluster/remove.h"
@@ -21,6 +22,7 @@
 #include "project/project.h"
 #include "spec/needs.h"
 #include "spec/recipe.h"
+#include "spec/reserve.h"
 
 #define NEEDED_BY_VARIABLE "RAFTCTL_NEEDED_BY"
 
@@ -299,6 +301,35 @@ static void read_addresses(struct call *needed, struct raft_spec_need *need)
     }
 }
 
+/* The application's servers start last. Until then, a new cluster could choose their free ports. */
+static void hold_ports(int fds[RAFT_NODES_MAX][RAFT_SPEC_SERVER_PORTS])
+{
+    for (uint32_t i = 0; i < application.nodes_count; i++) {
+        const struct raft_spec_server *server = &application.nodes[i].server;
+        for (uint32_t k = 0; k < RAFT_SPEC_SERVER_PORTS; k++) {
+            struct raft_endpoint endpoint = {.port = server->ports[k]};
+            raft_text_format(endpoint.host, sizeof endpoint.host, "%s",
+                             server->host[0] != '\0' ? server->host : "127.0.0.1");
+
+            char unused[256];
+            fds[i][k] = -1;
+            if (endpoint.port != 0) { /* The server itself reports a port that is taken. */
+                (void)raft_reserve_port(RAFT_RESERVE_TCP, &endpoint, &fds[i][k], unused,
+                                        sizeof unused);
+            }
+        }
+    }
+}
+
+static void release_ports(int fds[RAFT_NODES_MAX][RAFT_SPEC_SERVER_PORTS])
+{
+    for (uint32_t i = 0; i < application.nodes_count; i++) {
+        for (uint32_t k = 0; k < RAFT_SPEC_SERVER_PORTS; k++) {
+            raft_file_close(&fds[i][k]);
+        }
+    }
+}
+
 int up_start_needs(struct up *up)
 {
     const struct call *call = up->call;
@@ -317,7 +348,11 @@ int up_start_needs(struct up *up)
         struct needed_cluster cluster;
         raft_text_format(cluster.cluster, sizeof cluster.cluster, "%s", need->cluster);
         struct call *needed = needs_call(call, &cluster);
+        int ports[RAFT_NODES_MAX][RAFT_SPEC_SERVER_PORTS];
+        hold_ports(ports);
         int code = start_need(up, needed, &recipe.needs[i]);
+        release_ports(ports);
+
         if (code == EXIT_DONE) {
             read_addresses(needed, need);
         }
