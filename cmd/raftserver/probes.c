@@ -173,13 +173,21 @@ static void note_leadership(raft_term term)
     raft_note_evidence_write(adapter.shm, term * RAFT_NODES_MAX + adapter.slot, &evidence);
 }
 
-/* Of several leaders of an application, the view takes the newest. */
-static void note_claim(void)
+/* Of several leaders of an application, the view takes the newest. A probe that fails does not end
+ * a claim, or a former leader would become the newest one with its next answer. */
+static void note_claim(const struct raft_node_status *now)
 {
-    if (probes.recipe.needs_count > 0) {
+    static bool is_claiming;
+    if (probes.recipe.needs_count == 0 || (now->unknown & RAFT_KNOWN_ROLE) != 0) {
+        return;
+    }
+
+    bool leads = now->core.role == RAFT_ROLE_LEADER;
+    if (leads && !is_claiming) {
         claimed_ms = raft_clock_ms();
         probes_write_note();
     }
+    is_claiming = leads;
 }
 
 static void tell_observers(void)
@@ -205,10 +213,11 @@ static void tell_observers(void)
         watch_terms(&now, runs[probes_find_role()].read_ms);
     }
 
+    note_claim(&now);
+
     bool is_new = now.core.role != poller.told.core.role || now.core.term != poller.told.core.term;
     if (is_new && now.core.role == RAFT_ROLE_LEADER && !probes.has_wire_facts) {
         note_leadership(now.core.term);
-        note_claim();
         stale_tell_predecessors();
     }
 

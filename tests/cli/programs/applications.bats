@@ -171,10 +171,11 @@ count_new_keys() {
     awk 'NR > 1 && $1 - last > 10000 { is_new = 1 } { last = $1; count += is_new } END { print count + 0 }'
 }
 
+has_state() { [[ $(raftctl status "$1" -o state) == "$2" ]]; }
 has_new_keys() { (($(count_new_keys "$1") >= $2)); }
 
 # The nodes keep their writes in files, and never share them. The test sets their roles.
-@test "chaos goes on after a wrong answer, and counts the writes that the newest leader lacks" {
+up_apart() {
   require_pidfd_getfd
   cat > apart.yaml <<'END'
 needs: {etcd: {like: etcd, nodes: 1}}
@@ -191,6 +192,21 @@ files:
   get: 'cd {folder}; grep -qx like1 role && { cat key$1 2>/dev/null || echo missing; } || echo closed'
 END
   cluster_up 2 -f apart.yaml
+}
+
+@test "a failed probe does not make a former leader the newest one" {
+  up_apart
+  sed -i s/2/1/ data/default/n2/role
+  wait_for leader=n2
+  mv data/default/n1/role .
+  until_true has_state n1 -
+  mv role data/default/n1
+  until_true has_state n1 leader
+  raftctl assert leader=n2
+}
+
+@test "chaos goes on after a wrong answer, and counts the writes that the newest leader lacks" {
+  up_apart
   "$RAFTCTL_BIN" chaos --faults none --for 10m > chaos.txt 2>&1 3>&- &
   chaos=$!
   until_true has_new_keys n1 3
