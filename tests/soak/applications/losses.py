@@ -77,8 +77,10 @@ def compare(resumes):
     with application(PATRONI):
         raftctl("wait healthy -t 180")
         lost, said = hang(raftctl("status leader -o id"), split_brain, resumes)
+        agrees = len(lost) > 0 and said == {"lost": len(lost), "unread": 0, "chaos": 10, "overlap=0": 1}
+        if not agrees:
+            print(call("check").stdout, call("timeline").stdout, call("events").stdout, sep="\n")
 
-    agrees = len(lost) > 0 and said == {"lost": len(lost), "unread": 0, "chaos": 10, "overlap=0": 1}
     return report(agrees, f"Patroni {'resumes' if resumes else 'stays stopped'}: {len(lost)} writes are lost", said)
 
 

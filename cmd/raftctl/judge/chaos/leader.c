@@ -72,13 +72,26 @@ int chaos_doubt_rivals(const struct chaos *chaos)
                     chaos_name_cluster(chaos), states, CHAOS_RIVALS_ADVICE);
 }
 
+/* Any running node of an application may lead, unless it says otherwise. */
+static bool may_have_rivals(const struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    for (uint32_t i = 0; i < view->nodes_count && chaos->needed != nullptr; i++) {
+        if (raft_view_is_up(&view->nodes[i]) &&
+            !raft_view_knows(&view->nodes[i], RAFT_KNOWN_ROLE)) {
+            return true;
+        }
+    }
+    return chaos_has_rivals(chaos);
+}
+
 int chaos_outwait_rivals(struct chaos *chaos, uint64_t ms)
 {
     uint64_t end_ms = chaos_now_ms(chaos) + ms;
     struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a former leader to step down");
     int code = EXIT_DONE;
 
-    while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_has_rivals(chaos)) {
+    while (code == EXIT_DONE && chaos->child.signal == 0 && may_have_rivals(chaos)) {
         uint64_t now_ms = chaos_now_ms(chaos);
         if (now_ms >= end_ms) {
             break;

@@ -30,7 +30,7 @@ void chaos_describe_nodes(const struct chaos *chaos, uint64_t slots, char *text,
 /* Complains that several servers claim to lead. Returns EXIT_INCONCLUSIVE. */
 int chaos_doubt_rivals(const struct chaos *chaos);
 
-/* Waits up to `ms` while several servers claim to lead. Returns an exit code. */
+/* Waits up to `ms` while several servers claim to lead, or may do so. Returns an exit code. */
 int chaos_outwait_rivals(struct chaos *chaos, uint64_t ms);
 
 /* The last test of a run: waits until no two servers claim to lead. Returns an exit code. */
