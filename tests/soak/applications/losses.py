@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Stops the primary's Patroni but not its PostgreSQL, so that two primaries accept the writes of `chaos`.
 
-The witnesses are the two databases. The old primary is made read-only before they are compared, so each of its rows
-was acknowledged. The rows that only it has are lost, whether Patroni then stays stopped or rewinds it.
+The witnesses are the two databases. They refuse new keys before they are compared, so each row was acknowledged. The rows
+that the final leader lacks are lost. That may be the old primary, because Patroni 3.0 can take its lock back.
 """
 import contextlib
 import json
@@ -36,14 +36,18 @@ def find_patroni(node):
     return pid
 
 
-def split_brain(old, new):
-    """Returns the keys that only the old primary has."""
-    query(old, "alter system set default_transaction_read_only = on", "select pg_reload_conf()")
+def close(node):
+    """Makes the node refuse further new keys, and returns those that it has."""
+    query(node, f"alter table raftctl add check (key::numeric < {min(read_new_keys(node))}) not valid", "select 1")
+    return read_new_keys(node)
 
-    # The writers of both nodes have the same pace, so the old primary's last commit is visible after these.
+
+def split_brain(old, new):
+    """Returns the keys of each primary. The new one gets more, so that the count shows which one was read."""
+    keys = {old: close(old)}
     goal = len(read_new_keys(new)) + 20
     wait_until(lambda: len(read_new_keys(new)) >= goal, "writes to the new primary")
-    return read_new_keys(old) - read_new_keys(new)
+    return keys | {new: close(new)}
 
 
 def hang(old, meanwhile, resumes=False):
@@ -76,12 +80,17 @@ def report(agrees, text, said):
 def compare(resumes):
     with application(PATRONI):
         raftctl("wait healthy -t 180")
-        lost, said = hang(raftctl("status leader -o id"), split_brain, resumes)
+        old = raftctl("status leader -o id")
+        keys, said = hang(old, split_brain, resumes)
+        [new] = set(keys) - {old}
+        winner = raftctl("status leader -o id") if resumes else new
+        lost = (keys[old] | keys[new]) - keys[winner]
         agrees = len(lost) > 0 and said == {"lost": len(lost), "unread": 0, "chaos": 10, "overlap=0": 1}
         if not agrees:
             print(call("check").stdout, call("timeline").stdout, call("events").stdout, sep="\n")
 
-    return report(agrees, f"Patroni {'resumes' if resumes else 'stays stopped'}: {len(lost)} writes are lost", said)
+    return report(agrees, f"Patroni {'resumes' if resumes else 'stays stopped'}: the {'old' if winner == old else 'new'} primary "
+                          f"lacks {len(lost)} writes", said)
 
 
 def compare_synchronous():
