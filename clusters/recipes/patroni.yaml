@@ -7,10 +7,10 @@ refuses_root: true
 owner_only: true
 ignore_env: PATRONI_ PG
 step_env: ''
-tuning: 'the recipe shortens ttl (30 s to 12 s), loop_wait (10 s to 2 s) and retry_timeout (10 s to 4 s)'
+tuning: 'the recipe shortens ttl (30 s to 18 s), loop_wait (10 s to 2 s) and retry_timeout (10 s to 4 s)'
 notice: 'connect to the primary with: psql "postgresql://postgres@$(raftctl port)/postgres?target_session_attrs=primary"'
 client: '{host}:{port}'
-election_timeout_ms: 12000
+election_timeout_ms: 18000
 # Patroni does not answer while it hangs, so PostgreSQL is asked. A server that accepts no connections yet is a candidate.
 # With --synchronous, so is a standby that is not synchronous yet, because it could not take over safely.
 probe: {session: '/usr/bin/python3 {folder}/client.py {host} {port}', send: '[]', role: .role}
@@ -43,7 +43,8 @@ files:
     etcd3: {hosts: '{etcd.hosts}'}
     restapi: {listen: '{host}:{port2}', connect_address: '{host}:{port2}'}
     bootstrap:
-      dcs: {ttl: 12, loop_wait: 2, retry_timeout: 4, postgresql: {use_pg_rewind: true},
+      # A primary that is cut off may need two rounds of retries, about 16 s in all, to step down.
+      dcs: {ttl: 18, loop_wait: 2, retry_timeout: 4, postgresql: {use_pg_rewind: true},
             synchronous_mode: SYNCHRONOUS, synchronous_node_count: {count}}
       initdb: [no-sync, {auth: trust}, {locale: C}, {encoding: UTF8}]
       post_bootstrap: psql -X -c 'create table raftctl (key text primary key, value text)'
