@@ -155,7 +155,8 @@ static int stop_cluster(struct call *call)
                      is_here ? "%s is down" : "%s is not watched any more", call->paths.name);
     }
 
-    return code;
+    /* The supervisor may have completed an earlier `down` since the view was read. */
+    return code == EXIT_NOT_RUNNING ? EXIT_DONE : code;
 }
 
 /* An application may still talk to the clusters that it needs while it ends, so it goes first. */
