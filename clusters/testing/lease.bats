@@ -28,6 +28,7 @@ teardown() { cluster_down; }
   raftctl partition isolate leader
   wait_for new-leader
   raftctl put size large
+  raftctl assert overlap=0 --hold 1s # Healing would end an overlap before the probes see it.
   raftctl heal
   wait_for healthy overlap=0
 }

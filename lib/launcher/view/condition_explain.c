@@ -424,6 +424,9 @@ static void print_figure(const struct raft_condition *condition,
         fprintf(file, "%" PRIu64 " seen", figure->least);
     } else if (figure->least == 0) {
         fputs("none seen", file);
+    } else if (term->kind == RAFT_CONDITION_OVERLAP) {
+        fprintf(file, "one lasted at least %s",
+                raft_duration_show(figure->least, RAFT_DURATION_OUTAGE).text);
     } else {
         fprintf(file, "%s at the longest",
                 raft_duration_show(figure->least, RAFT_DURATION_OUTAGE).text);

@@ -422,7 +422,13 @@ static bool make_outer_call(struct raft_relay_call *call, int64_t *result)
         return false;
     }
 
-    if (call->port.protocol != RAFT_SHM_TCP) {
+    /* gRPC and getaddrinfo() connect a UDP socket to a TCP port's number, only to find a route. */
+    bool is_udp = call->port.protocol != RAFT_SHM_TCP;
+    if (is_udp && raft_relay_find_other(outer, &call->port, 0).node == 0) {
+        return false;
+    }
+
+    if (is_udp) {
         raft_relay_report(call->relay, RAFT_RELAY_PROTOCOL,
                           "faults miss its traffic to port %u of another cluster, which is not TCP",
                           call->port.port);

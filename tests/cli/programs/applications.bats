@@ -54,6 +54,23 @@ example() {
   raftctl allow warning
 }
 
+@test "a driver may look up its route with a UDP socket, as gRPC does" {
+  cat > "$BATS_TEST_TMPDIR/sitecustomize.py" << 'END'
+import socket
+connect = socket.socket.connect
+def look_up_and_connect(self, address):
+    with socket.socket(type=socket.SOCK_DGRAM) as probe:
+        connect(probe, address)
+    connect(self, address)
+socket.socket.connect = look_up_and_connect
+END
+  PYTHONPATH=$BATS_TEST_TMPDIR PYTHONDONTWRITEBYTECODE=1 up_lease
+  raftctl partition isolate leader
+  wait_for new-leader
+  run -0 raftctl events
+  refute_output --partial 'not TCP'
+}
+
 @test "a site is one fault in both clusters, and the cause of a failover" {
   up_lease
   site=$(leader)

@@ -160,7 +160,7 @@ static void explain_precision(const struct raft_incidents *incidents, const stru
     }
     if (is_probed && incidents->count > 0) {
         raft_text_append(text, SUMMARY_TEXT,
-                         "probes measured these times, which may be up to 250 ms too long\n");
+                         "probes measured these times, which may be off by up to 250 ms\n");
     }
 }
 
