@@ -24,7 +24,7 @@ raft_assert_hook raft_assert_set_hook(raft_assert_hook hook)
 const char *raft_assert_lack(const char *text)
 {
     bool is_pointer =
-        strstr(text, "!= NULL") != nullptr || strstr(text, "!= MAP_FAILED") != nullptr;
+        strstr(text, "!= nullptr") != nullptr || strstr(text, "!= MAP_FAILED") != nullptr;
     if (errno == ENOMEM && is_pointer) {
         return "out of memory";
     }

@@ -63,12 +63,12 @@ static void test_a_lack_is_no_bug(void **state)
 {
     (void)state;
     errno = ENOMEM;
-    assert_string_equal(raft_assert_lack("buffer != NULL"), "out of memory");
+    assert_string_equal(raft_assert_lack("buffer != nullptr"), "out of memory");
     assert_string_equal(raft_assert_lack("data != MAP_FAILED"), "out of memory");
     assert_null(raft_assert_lack("one == 2"));
     errno = EMFILE;
     assert_string_equal(raft_assert_lack("fd >= 0"), "too many open files (see ulimit -n)");
-    assert_non_null(raft_assert_lack("file != NULL"));
+    assert_non_null(raft_assert_lack("file != nullptr"));
     assert_null(raft_assert_lack("one == 2"));
     errno = ENFILE;
     assert_non_null(raft_assert_lack("fd >= 0"));
