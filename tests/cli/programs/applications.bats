@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # An application on a cluster that it needs: clusters/testing/lease.py on etcd.
-# bats file_tags=programs,needs:etcd
+# bats file_tags=programs,needs:etcd,needs:jq
 load ../cli.bash
 load ../helpers.bash
 

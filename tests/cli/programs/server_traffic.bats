@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Servers without a probe, whose state is read from their traffic.
-# bats file_tags=programs
+# bats file_tags=programs,needs:jq
 load ../cli.bash
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The recipe that sim saves for a socket server that has received no writes. grpc.bats has gRPC's.
-# bats file_tags=simulator
+# bats file_tags=simulator,needs:jq
 # shellcheck disable=SC1083,SC2154 # The braces are placeholders, and bats sets `stderr`.
 load ../cli.bash
 load ../../programs/servers/virtual/subjects.bash
