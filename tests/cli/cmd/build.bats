@@ -54,7 +54,7 @@ configure() { cmake -S "$root" -B "$build" -G Ninja -DRAFT_TESTS=OFF "$@"; }
     PKG_CONFIG_LIBDIR=$BATS_TEST_TMPDIR/modules run -0 configure
     run ! grep -qE -e '(-I|-isystem )include' "$build/compile_commands.json"
     run -0 grep "^Requires:" "$build/raftctl.pc"
-    assert_output --partial " $name "
+    refute_output --partial msgpack # One package serves systems with either name.
     rm -r "$build" "$BATS_TEST_TMPDIR/modules/$name.pc"
   done
 }
