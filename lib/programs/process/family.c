@@ -13,12 +13,13 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
 #include "disk/tracer.h"
 
 enum { STATUS_BYTES = 4096, CHILDREN_BYTES = 4096, PROCESSES_MAX = 256 };
-enum { WRAPPERS_MAX = 16, DEATH_MS = 1000 };
+enum { WRAPPERS_MAX = 16, DEATH_MS = 1000, SETTLE_MS = 1000, READS_MAX = 8 };
 
 /* Reads the next pid of a list such as "12 34 ", and moves *list behind it. 0 = the end. */
 static pid_t next_pid(char **list)
@@ -100,6 +101,32 @@ bool raft_family_is_child(struct raft_family_children *children, pid_t pid)
     return false;
 }
 
+static bool has_sigterm(const char *status_path, const char *mask)
+{
+    return (raft_family_read_number(status_path, mask, 16) >> (SIGTERM - 1) & 1) != 0;
+}
+
+/* A shell blocks signals around a fork, and its child may run long before the shell does again. So
+ * the mask counts only once the process sleeps, or has kept it for a while. */
+static bool keeps_sigterm_blocked(pid_t pid, const char *status_path)
+{
+    uint64_t end = raft_clock_ms() + SETTLE_MS;
+    for (;;) {
+        char state = 0;
+        uint64_t ticks;
+        bool is_busy =
+            raft_process_read_state(pid, &state, &ticks) && strchr("RD", state) != nullptr;
+
+        if (!has_sigterm(status_path, "\nSigBlk:")) {
+            return false;
+        }
+        if (!is_busy || raft_clock_ms() >= end) {
+            return true;
+        }
+        (void)poll(nullptr, 0, 1);
+    }
+}
+
 static bool is_plain_wrapper(pid_t pid)
 {
     struct raft_family_children children;
@@ -109,17 +136,33 @@ static bool is_plain_wrapper(pid_t pid)
 
     char path[48];
     snprintf(path, sizeof path, "/proc/%d/status", pid);
-    uint64_t survived = raft_family_read_number(path, "\nSigBlk:", 16) |
-                        raft_family_read_number(path, "\nSigIgn:", 16) |
-                        raft_family_read_number(path, "\nSigCgt:", 16);
-    return (survived >> (SIGTERM - 1) & 1) == 0;
+    if (has_sigterm(path, "\nSigIgn:") || has_sigterm(path, "\nSigCgt:")) {
+        return false;
+    }
+
+    return !keeps_sigterm_blocked(pid, path);
+}
+
+/* The kernel may omit a child from the list if another one is reaped during the read. */
+static void read_steady_children(pid_t parent, struct raft_family_children *children)
+{
+    struct raft_family_children former;
+    (void)raft_family_read_children(parent, children); /* The list is then empty. */
+
+    for (int i = 0; i < READS_MAX; i++) {
+        former = *children;
+        (void)raft_family_read_children(parent, children);
+        if (strcmp(former.pids, children->pids) == 0) {
+            return;
+        }
+    }
 }
 
 /* Returns whether it has found a wrapper, and that has died. */
 static bool end_wrapper(pid_t subreaper)
 {
     struct raft_family_children children;
-    (void)raft_family_read_children(subreaper, &children); /* The list is then empty. */
+    read_steady_children(subreaper, &children);
 
     char *list = children.pids;
     pid_t child = next_pid(&list);
