@@ -40,7 +40,7 @@ teardown() { cluster_down; }
 @test "up starts a node that is still stopping" {
   cd "$BATS_TEST_TMPDIR"
   mkfifo exits
-  cluster_up 1 -- sh -c "trap 'read -r line < $PWD/exits; exit 0' TERM; python3 $CHECKOUT/clusters/own/raft.py"
+  cluster_up 1 -- sh -c "trap 'read -r line < $PWD/exits; exit 0' TERM; python3 '$CHECKOUT/clusters/own/raft.py'"
   pid=$(node_pid n1)
   "$RAFTCTL_BIN" stop n1 -t 60 3>&- &
   stop=$!
