@@ -76,7 +76,10 @@ const struct raft_failover *raft_failovers_present(const struct raft_failovers *
     if (failovers->count == 0 || raft_succession_is_stopped(&failovers->succession)) {
         return nullptr;
     }
-    return &failovers->list[failovers->count - 1];
+
+    /* The first leader after a restore has succeeded nobody. */
+    const struct raft_failover *last = &failovers->list[failovers->count - 1];
+    return last->end.ns >= failovers->restored_ns ? last : nullptr;
 }
 
 static int compare_durations(const void *a, const void *b)

@@ -14,6 +14,7 @@ struct raft_failovers {
     size_t room;
     struct raft_failover *list; /* the oldest first; owned. A full list loses its older half */
     struct raft_succession succession;
+    uint64_t restored_ns; /* the time of the last restore; 0 = none */
 };
 
 const char *raft_failover_cause_name(enum raft_failover_cause cause); /* "cut_off" */

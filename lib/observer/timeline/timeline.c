@@ -287,6 +287,10 @@ void raft_timeline_event(struct raft_timeline *timeline, const struct raft_shm_e
         return;
     }
 
+    if (event->data.change == RAFT_SHM_CHANGE_RESTORED) {
+        timeline->failovers.restored_ns = timeline->end;
+    }
+
     struct raft_succession *succession = &timeline->failovers.succession;
     if (raft_succession_event(succession, reading, event, timeline->end)) {
         raft_failovers_add(&timeline->failovers);

@@ -145,6 +145,18 @@ static void a_failover_lasts_from_the_kill_to_the_election_in_cluster_time(void 
     assert_non_null(raft_failovers_present(&timeline.failovers));
     process(6000, 1, RAFT_SHM_PROCESS_PAUSED);
     assert_null(raft_failovers_present(&timeline.failovers));
+
+    /* The same node leads after a restore, but not because of that failover. */
+    process(6010, 1, RAFT_SHM_PROCESS_UP);
+    add(6090, (struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND,
+                                      .data.change = RAFT_SHM_CHANGE_RESTORING});
+    process(6100, 1, RAFT_SHM_PROCESS_DOWN);
+    add(6200, (struct raft_shm_event){.type = RAFT_SHM_EVENT_CLUSTER,
+                                      .data.change = RAFT_SHM_CHANGE_RESTORED});
+    process(6300, 1, RAFT_SHM_PROCESS_UP);
+    turn(6400, 1, RAFT_ROLE_LEADER, 5);
+    assert_int_equal(timeline.failovers.count, 1);
+    assert_null(raft_failovers_present(&timeline.failovers));
 }
 
 static void a_slow_exit_does_not_shorten_a_failover(void **state)
