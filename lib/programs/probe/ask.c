@@ -219,7 +219,7 @@ static void set_tls(struct ask *ask, const struct raft_probe_request *request)
 {
     if (request->ca != nullptr) { /* It replaces the authorities of the system. */
         curl_easy_setopt(ask->easy, CURLOPT_CAINFO, request->ca);
-        curl_easy_setopt(ask->easy, CURLOPT_CAPATH, nullptr);
+        curl_easy_setopt(ask->easy, CURLOPT_CAPATH, (const char *)nullptr);
     } else if (curl_version_info(CURLVERSION_NOW)->cainfo == nullptr) {
         trust_system_bundle(ask->easy);
     }
