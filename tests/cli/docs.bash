@@ -5,6 +5,10 @@
 
 ROOT=$CHECKOUT
 
+# With this timing, a process that stalls causes no election.
+# shellcheck disable=SC2034 # The tests pass it to run_page.
+PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
+
 is_whole() { [[ -n ${MANUAL_WHOLE-} ]]; }
 
 # Goes into a new home folder, in which the programs and examples have the paths of the manual.
@@ -18,6 +22,17 @@ enter_home() {
   ln -s "$examples/clusters" "$examples/tests" ~
   printf '%s\n' silent show-error fail 'retry 5' > ~/.curlrc
   cd || return
+}
+
+begin_reading() {
+  timer=$(jobs -p) # of bats
+  enter_home
+}
+
+end_reading() {
+  # shellcheck disable=SC2046 # one id each
+  end_started $(jobs -p | grep -vxF "$timer")
+  cluster_down
 }
 
 install_libraries() {

@@ -12,7 +12,7 @@ pattern=${2:-.}
 
 # run_pages PREFIX
 run_pages() {
-  RAFTCTL_BIN=$1/bin/raftctl "$root/tests/cli/bounded" --jobs 2 --timing -f "$pattern" "$root/tests/cli/cmd/docs.bats" ||
+  RAFTCTL_BIN=$1/bin/raftctl "$root/tests/cli/bounded" --jobs 2 --timing -f "$pattern" "$root"/tests/cli/cmd/docs*.bats ||
     fail "manual: an example has failed with $1/bin/raftctl"
 }
 
