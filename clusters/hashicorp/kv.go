@@ -6,7 +6,9 @@
 //	apt-get install golang-go golang-github-hashicorp-raft-boltdb-dev
 //	GO111MODULE=off GOPATH=/usr/share/gocode go build kv.go
 //
-// By default the service avoids several known bugs of version 1.1.2. Its flags expose them.
+// By default the service avoids several known bugs of version 1.1.2. Its flags expose them:
+// add one to the `run` line of kv.yaml, and search with `raftctl sim -f kv.yaml`. A long search can
+// also find a race in the library itself, in which a node with a slow disk votes twice.
 package main
 
 import (

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: MIT
 """A service whose instances take turns through a lease in etcd.
 
-Usage: lease.py NAME PORT ETCD_HOSTS
+Usage: lease.py NAME PORT ETCD_HOSTS [--certificates DIR]
 
 GET / shows the role. The active instance serves PUT /KEY and GET /KEY, and keeps the data in etcd.
+With --certificates, it uses TLS and logs in, as the recipe etcd-tls requires.
 """
 import argparse
 import base64
@@ -12,6 +13,7 @@ import http.client
 import http.server
 import json
 import os
+import ssl
 import threading
 import time
 from typing import Any
@@ -24,22 +26,35 @@ parser = argparse.ArgumentParser()
 parser.add_argument("name")
 parser.add_argument("port", type=int)
 parser.add_argument("hosts")
+parser.add_argument("--certificates")
 options = parser.parse_args()
 hosts: list[str] = options.hosts.split(",")
 active_until = 0.0
+headers: dict[str, str] = {}
+
+tls = None
+if options.certificates:
+    tls = ssl.create_default_context(cafile=f"{options.certificates}/ca.pem")
+    tls.load_cert_chain(f"{options.certificates}/client.pem", f"{options.certificates}/client-key.pem")
 
 
 def encode(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def ask(path: str, body: dict[str, Any]) -> dict[str, Any]:
+def connect(host: str, timeout: float) -> http.client.HTTPConnection:
+    if tls:
+        return http.client.HTTPSConnection(host, timeout=timeout, context=tls)
+    return http.client.HTTPConnection(host, timeout=timeout)
+
+
+def ask(path: str, body: dict[str, Any], timeout: float = 0.5) -> dict[str, Any]:
     """Returns {} if the outcome is unknown, and then turns to another member of etcd."""
     global hosts
     known = hosts
-    connection = http.client.HTTPConnection(known[0], timeout=0.5)
+    connection = connect(known[0], timeout)
     try:
-        connection.request("POST", "/v3/" + path, json.dumps(body))
+        connection.request("POST", "/v3/" + path, json.dumps(body), headers)
         response = connection.getresponse()
         if response.status == 200:
             return dict(json.load(response))
@@ -52,6 +67,14 @@ def ask(path: str, body: dict[str, Any]) -> dict[str, Any]:
     return {}
 
 
+def log_in() -> None:
+    """etcd's HTTP gateway takes the user from a token, and not from the certificate."""
+    headers.clear()
+    answer = ask("auth/authenticate", {"name": "root", "password": "raftctl"}, timeout=2)
+    if "token" in answer:
+        headers["Authorization"] = answer["token"]
+
+
 LOCK = encode("lock")
 IS_MINE = {"key": LOCK, "target": "VALUE", "value": encode(options.name)}
 IS_FREE = {"key": LOCK, "target": "CREATE", "create_revision": 0}
@@ -62,6 +85,9 @@ def campaign() -> None:
     while True:
         began = time.monotonic()
         lease = ask("lease/grant", {"TTL": TTL}).get("ID")
+        if tls and not lease:  # There is no token yet, or it may have expired.
+            log_in()
+
         take = [{"request_put": {"key": LOCK, "value": encode(options.name), "lease": lease}}]
         attempts = ({"compare": [test], "success": take} for test in (IS_MINE, IS_FREE))
         if lease and any(ask("kv/txn", attempt).get("succeeded") for attempt in attempts):

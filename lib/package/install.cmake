@@ -36,6 +36,7 @@ install(DIRECTORY clusters DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
     REGEX "/clusters/(embed|exercises|recipes|testing)$" EXCLUDE)
 install(FILES clusters/testing/app.bats clusters/testing/app.py clusters/testing/example.bats clusters/testing/operations.bats
     clusters/testing/lease.bats clusters/testing/lease.py clusters/testing/lease.yaml clusters/testing/patroni.bats
+    clusters/testing/keepalive.bats clusters/testing/lease-tls.yaml clusters/testing/retry_test.go
     DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/testing)
 install(FILES clusters/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters)
 install(FILES clusters/course/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/course)

@@ -15,7 +15,16 @@
  * stand. Where there is no safe way to do that, the request is refused.
  *
  * A step of `setup` can "keep" values of its answer, such as a token. Each is a file in the folder
- * that all nodes share, and the word {setup.NAME} reads it.
+ * that all nodes share, and the word {setup.NAME} reads it. A step that needs such a value waits
+ * for it, and a header that needs it is omitted until then. An interrupted `setup` runs again, but
+ * skips the steps whose values are kept. Each of its steps goes to the first node, and then to the
+ * leader if that node refuses it. After a timeout the step may have run, so it stays with the same
+ * node. After a redirect (HTTP 307 or 308) that `ok` does not match, the other nodes are tried.
+ *
+ * Without `step_env`, the steps `backup` and `restore` take that key from a bundled recipe with
+ * the same `package` and `backup`. Without `once`, "wire: etcd" implies --force-new-cluster. If a
+ * node that was started with such a flag leads without some members, and none of those runs, a
+ * recipe with `removed` drops them.
  */
 #ifndef RAFT_SPEC_RECIPE_H
 #define RAFT_SPEC_RECIPE_H

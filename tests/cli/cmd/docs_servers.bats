@@ -1,12 +1,18 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Runs the pages of "Test and operate a server or an application" from top to bottom.
-# bats file_tags=cmd,needs:go,needs:nodejs,needs:etcd,needs:pytest,needs:ip
+# bats file_tags=cmd,needs:go,needs:nodejs,needs:etcd,needs:pytest,needs:ip,needs:tls
 load ../cli.bash
 load ../docs.bash
 
 setup() { begin_reading; }
 teardown() { end_reading; }
+
+# run_bats FILE [NAME=VALUE...]: runs a reader's tests, which must pass.
+run_bats() {
+  run -0 env -u RAFTCTL_HOME -u BATS_TEST_NAME -u BATS_NO_PARALLELIZE_WITHIN_FILE RAFTCTL_TEST_TIMEOUT=60 "${@:2}" \
+    "$BATS_ROOT/bin/bats" --tap "$1" 3>&-
+}
 
 @test "page: raftctl-applications(7)" {
   require_pidfd_getfd
@@ -20,23 +26,53 @@ teardown() { end_reading; }
   run_page raftctl-chaos.7 's/--for 30/--for 3/'
 }
 
+@test "page: raftctl-operations(7)" {
+  require_pidfd_getfd
+  run_page raftctl-operations.7
+  assert_line blue
+  refute_line red
+  assert_line --regexp '^state_machine_safety +ok .*n1, n2 and n3 have the same hash'
+}
+
+@test "the test in raftctl-operations(7) passes" {
+  require_pidfd_getfd
+  read_program raftctl-operations.7 "Turn the drill into a test" > upgrade.bats
+  run_bats upgrade.bats NEW_PROGRAM="${NEW_PROGRAM:-etcd}"
+  assert_line "ok 1 a rolling upgrade loses no write"
+}
+
+@test "the recipe in raftctl-operations(7) is that of lease-tls.yaml" {
+  assert_equal "$(read_program raftctl-operations.7 "Test your service" 2)" \
+    "$(grep -vE '^(#|put:|get:|reads:)' "$ROOT/clusters/testing/lease-tls.yaml")"
+}
+
 @test "page: raftctl-servers(7)" {
   require_pidfd_getfd
   # etcdctl does not repeat a write that an election has lost.
+  run_page raftctl-servers.7 's/^etcdctl .* put .*/until &; do poll_pause; done/'
+  assert_line green
+}
+
+@test "page: raftctl-own-server(7)" {
+  require_pidfd_getfd
   local LUCKY=' vote +term' LONG='vote_reply|^roles'
-  run_page raftctl-servers.7 's/^etcdctl .* put .*/until &; do poll_pause; done/; /buggy/d'
+  run_page raftctl-own-server.7
   assert_line --regexp '^election_safety +ok'
   assert_line --regexp '^one_vote +not checked'
-  assert_line green
   is_whole || return 0
   assert_line --regexp 'ms +vote_reply +term [0-9]+, granted'
 }
 
-@test "page: raftctl-reference(7)" {
+@test "page: raftctl-replay(7)" {
   require_pidfd_getfd
-  run_page raftctl-reference.7
-  assert_line naive.out:0
-  assert_line mended.out:1
+  local LONG='^UNSAFE|causes:|etcd\.story'
+  run_page raftctl-replay.7 '/buggy\|--like etcd/d'
+}
+
+@test "the test with dropped packets that raftctl-reference(7) names passes" {
+  require_pidfd_getfd
+  run_bats clusters/testing/keepalive.bats
+  assert_line "ok 1 a watch needs keepalive to survive a power cut"
 }
 
 @test "page: raftctl-testing(7)" {
@@ -59,10 +95,9 @@ serve_tarball() {
   require_pidfd_getfd
   mkdir -p runner shop/test && cd shop
   printf '%s\n' 'module example.com/shop' 'go 1.19' > go.mod
-  local section="Go, Node.js and other languages"
   read_program raftctl-testing.7 "The bats library" > rolling.bats
   read_program raftctl-testing.7 "Assert on the whole run" >> rolling.bats
-  read_program raftctl-testing.7 "$section" 1 > retry_test.go
+  cp ~/clusters/testing/retry_test.go .
 
   # On a busy machine, a stalled process causes real outages and failovers.
   is_whole || sed -i "s/'outage<2s' failovers=0/'outage<5m' 'failovers<9'/" rolling.bats
@@ -98,7 +133,7 @@ serve_tarball() {
   raftctl assert up all
 }
 
-@test "the recipe of raftctl-servers(7) for one's own server works" {
+@test "the recipes of raftctl-own-server(7) and raftctl-recipes(7) with a probe work" {
   cat > server << END
 #!/bin/bash
 IFS=, read -ra ports <<< "\${6//127.0.0.1:/}"
@@ -107,7 +142,7 @@ IFS=,
 exec python3 "$CHECKOUT/tests/programs/servers/http_raft.py" "\$2" "\${ports[*]}"
 END
   chmod +x server
-  read_program raftctl-servers.7 "YOUR OWN SERVER" 3 > log.yaml
+  read_program raftctl-own-server.7 "If no leader appears" > log.yaml
   raftctl up -d -c try-server -f log.yaml
   raftctl down -c try-server --wipe --yes
   read_program raftctl-recipes.7 EXAMPLES > raftctl.yaml
@@ -121,7 +156,7 @@ END
   refute_output --partial "no new response"
 }
 
-@test "the recipe of raftctl-servers(7) with a shared file works" {
+@test "the recipe of raftctl-own-server(7) with a shared file works" {
   require_pidfd_getfd
   cat > node.py << END
 import json, runpy, sys
@@ -129,20 +164,20 @@ nodes = ["{ip}:{port}".format(**node) for node in json.load(open(sys.argv[1]))["
 sys.argv[1:] = nodes.pop(int(sys.argv[2])), ",".join(nodes)
 runpy.run_path("$HOME/clusters/own/socket_raft.py", run_name="__main__")
 END
-  read_program raftctl-servers.7 "YOUR OWN SERVER" 2 > shared.yaml
+  read_program raftctl-own-server.7 "Passing addresses" > shared.yaml
   raftctl up -d -f shared.yaml
   wait_for leader
 }
 
-@test "the tests in raftctl-testing(7) are those of app.bats" {
+@test "the test in raftctl-testing(7) is that of app.bats" {
   local file=$ROOT/clusters/testing/app.bats
   assert_equal "$(read_program raftctl-testing.7 "TEST YOUR APPLICATION" 1)" "$(sed '/^#/d; /^@test "a lock/,/^$/d' "$file")"
-  assert_equal "$(read_program raftctl-testing.7 "TEST YOUR APPLICATION" 2)" "$(sed -n '/^@test "a lock/,/^}/p' "$file")"
 }
 
 @test "each recipe in the manual is valid" {
   awk '/^```/ { inside = /yaml/; count += inside; next } inside { print > count ".yaml" }' \
-    "$ROOT"/man/raftctl-{servers,recipes}.7.md "$ROOT/clusters/README.md"
+    "$ROOT"/man/raftctl-{servers,own-server,recipes}.7.md "$ROOT/clusters/README.md"
+  cp "$ROOT/clusters/own/netrpc.yaml" .
   ln -s /bin/true server
   touch ca.pem client.pem client-key.pem
   for recipe in *.yaml; do

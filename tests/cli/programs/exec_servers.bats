@@ -47,7 +47,7 @@ run_example() {
 
 @test "the tests of the example client find its two bugs" {
   run -1 run_example 1
-  expect_block raftctl-testing.7 "Test your application" 3
+  expect_block raftctl-testing.7 "Test your application" 2
 }
 
 @test "the holder of a lock loses a healthy cluster, and its lease ends" {
