@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * The rare situations that a test counts. A pass says nothing about one that never came up.
+ *
+ *   snapshots_taken       A node sends a new snapshot, or reports one to raftctl.
+ *   snapshots_installed   A node receives a snapshot beyond its commit index, and then acknowledges
+ *                         a later entry.
+ *   votes_probed          A restarted node refuses to vote twice in the same term.
+ *   cuts_with_loss        A power cut discards unsynced data.
  */
 #ifndef RAFT_LIVE_COVERAGE_H
 #define RAFT_LIVE_COVERAGE_H

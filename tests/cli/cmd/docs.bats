@@ -8,21 +8,46 @@ load ../docs.bash
 setup() { begin_reading; }
 teardown() { end_reading; }
 
-@test "page: README.md" {
-  local LONG='^UNSAFE|causes:|etcd\.story'
-  read_program ../README EXAMPLES 2 > first.bats
-  run_page ../README "$PATIENT"'; s/--times 3/--times 1/; /^cd .*mktemp/,$d'
+# The README has one test for each way, because their examples need different programs.
+readme_commands() { read_program ../README "$1" "${2-1}" | sed -n 's/^\$ //p'; }
+
+expect_readme() { expect_forms "$(read_program ../README "$1" "${2-1}" | grep -v '^\$ ')" "$output"; }
+
+@test "page: README.md, a failover" {
+  cluster_up 1
+  must_put colour mine
+  type_commands "$(readme_commands "Learn and experiment" | shorten "$PATIENT")"
+  expect_readme "Learn and experiment"
+  assert_equal "$(raftctl get colour)" mine
+  assert_equal "$(cd "$RAFTCTL_HOME/data" && echo */)" default/
+}
+
+@test "the test for etcd in README.md passes" {
+  local section="Test and operate a server or an application"
+  require_program etcd
+  read_program ../README "$section" > etcd.bats
+  type_commands "$(readme_commands "$section" 2)"
+  expect_readme "$section" 2
+}
+
+@test "the embedded counter in README.md counts" {
+  install_libraries
+  type_commands "$(readme_commands "Embed and deploy")"
+  assert_line 1
 }
 
 @test "page: raftctl-guide(7)" {
+  local LONG='rounds  median| to |^ +[0-9]+ms '
   if is_whole; then cluster_up 5; else cluster_up 5 --timing wan; fi # as after the README
-  run_on_cluster raftctl-guide.7 "$PATIENT"'; s/1\.\.20/1..2/'
+
+  # The longer timeouts of a patient cluster also lengthen its outage.
+  read_program raftctl-guide.7 "Write tests with bats" | shorten 's/cluster_up 3/& --timing wan/; s/outage<3s/outage<12s/' > first.bats
+  run_on_cluster raftctl-guide.7 "$PATIENT"'; /--vary/d; s/--times 6/--times 1/'
   assert_line green
-  assert_output --partial '{"success": true, "message": "hello"}'
+  assert_line 1..3
 }
 
 @test "page: raftctl-experiments(7)" {
-  local LUCKY='number: term|failovers: median|with nodes=' LONG='rounds  median| to |with the first|outages, |  at [0-9]'
   run_page raftctl-experiments.7 "$PATIENT"'; /--vary election/,/^END/d; /--vary/d; s/--times 6/--times 1/'
   if is_whole; then assert_line --partial "next write with like=etcd: "; fi
 }
@@ -43,7 +68,7 @@ teardown() { end_reading; }
 }
 
 @test "page: raftctl-faults(7)" {
-  LONG='no key' run_page raftctl-faults.7 '/^export.*try-\(nats\|clock\|lease\)/,/^unset/d; '"$PATIENT"
+  LONG='no key' run_page raftctl-faults.7 '/^export.*try-\(nats\|lease\)/,/^unset/d; '"$PATIENT"
   if is_whole; then assert_line 2; fi
 }
 
@@ -69,9 +94,14 @@ teardown() { end_reading; }
   assert_line --partial "refuses to vote for n1: it has voted for"
   assert_line "  log truncated: entry 2 removed"
   assert_line --regexp '^n1 +[0-9]  1 3 5$'
-  assert_line --regexp '^n5 +[a-z]+ +candidate '
-  assert_equal "$(grep -cE '^n[1-7].* 11  1 1 1 4 4 5 5 6 6 6 8$' printed)" 7
+  assert_line --regexp '^tests/cli/scripts/figure8_e.raft: passed'
   assert_output --regexp 'try-break.*lost PreVote from'
+}
+
+@test "the commands in the comment of figure7.yaml repair every log" {
+  type_commands "$(sed -n 's/^#   //p' clusters/figure7.yaml | shorten "$PATIENT")"
+  run -0 raftctl log
+  assert_equal "$(grep -cE '^n[1-7].* 11  1 1 1 4 4 5 5 6 6 6 8$' <<< "$output")" 7
 }
 
 @test "page: raftctl-story(7)" {
