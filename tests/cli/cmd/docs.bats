@@ -24,7 +24,6 @@ expect_readme() { expect_forms "$(read_program ../README "$1" "${2-1}" | grep -v
 
 @test "the test for etcd in README.md passes" {
   local section="Test and operate a server or an application"
-  require_program etcd
   read_program ../README "$section" > etcd.bats
   type_commands "$(readme_commands "$section" 2)"
   expect_readme "$section" 2
