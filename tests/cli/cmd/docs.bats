@@ -30,8 +30,10 @@ expect_readme() { expect_forms "$(read_program ../README "$1" "${2-1}" | grep -v
 }
 
 @test "the embedded counter in README.md counts" {
+  local examples=clusters/embed
+  [[ -z ${MANUAL_PACKAGE-} ]] || examples=$MANUAL_PACKAGE/share/doc/libraftctl-dev/examples
   install_libraries
-  type_commands "$(readme_commands "Embed and deploy")"
+  type_commands "$(readme_commands "Embed and deploy" | sed "s|clusters/embed|$examples|")"
   assert_line 1
 }
 
