@@ -38,7 +38,7 @@ expect_readme() { expect_forms "$(read_program ../README "$1" "${2-1}" | grep -v
 }
 
 @test "page: raftctl-guide(7)" {
-  local LONG='rounds  median| to |^ +[0-9]+ms '
+  local LONG='rounds  median| to '
   if is_whole; then cluster_up 5; else cluster_up 5 --timing wan; fi # as after the README
 
   # The longer timeouts of a patient cluster also lengthen its outage.
