@@ -69,6 +69,10 @@ add_custom_command(OUTPUT ${schema} COMMAND raftctl config --schema --json > ${s
 add_custom_target(schema ALL DEPENDS ${schema})
 install(FILES ${schema} DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
 
+# The manual tells users to look for the schema of the JSON output beside it, so the build folder gets a copy.
+configure_file(man/output.schema.json ${PROJECT_BINARY_DIR}/share/raftctl/output.schema.json COPYONLY)
+install(FILES man/output.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
+
 install(TARGETS raftctl_library raftctl_test EXPORT raftctl-targets
     ARCHIVE COMPONENT development LIBRARY COMPONENT development)
 include(${CMAKE_CURRENT_LIST_DIR}/archives.cmake)
