@@ -292,6 +292,26 @@ static bool has_ready_supervisor(const struct raft_paths *paths)
            raft_process_state(running.pid, running.start_ticks) != 0;
 }
 
+bool raft_running_await_supervisor(const struct raft_paths *paths)
+{
+    /* The lock cannot tell, because a new supervisor may not have taken it yet. */
+    struct raft_cluster_process list[RAFT_PROCESSES_MAX];
+    if (raft_processes_find(paths, list) == 0 || list[0].id != 0) {
+        return false;
+    }
+
+    int pidfd = raft_process_find((pid_t)list[0].pid, list[0].start_ticks);
+    struct pollfd ending = {.fd = pidfd, .events = POLLIN};
+    uint64_t deadline = raft_clock_ms() + AWAIT_MS;
+    bool has_ended = pidfd < 0;
+    while (!has_ended && !has_ready_supervisor(paths) && raft_clock_ms() < deadline) {
+        has_ended = poll(&ending, 1, POLL_MS) > 0;
+    }
+
+    raft_file_close(&pidfd);
+    return true;
+}
+
 /* Waits for the holder of the lock at this path. True: the lock is free. False: the holder is a
  * supervisor that is ready, or the wait failed or timed out. */
 static bool await_unlock(const struct raft_paths *paths, const char *path)

@@ -54,6 +54,10 @@ void raft_running_forget(const struct raft_paths *paths);
 enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, char *message,
                                   size_t message_bytes);
 
+/* For a cluster that seems not to run: waits until a supervisor that is still starting is ready or
+ * has ended. Returns false if there was no supervisor. */
+bool raft_running_await_supervisor(const struct raft_paths *paths);
+
 /* Is the cluster supervised by a process that /proc does not show? Another container or another
  * machine may use the same folder. Only for a cluster that seems not to run. */
 bool raft_running_is_hidden(const struct raft_paths *paths);

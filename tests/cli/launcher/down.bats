@@ -84,3 +84,22 @@ teardown() { cluster_down; }
   run -3 flock "$(raftctl path)/lock" "$RAFTCTL_BIN" status
   assert_output --partial 'is not running'
 }
+
+@test "down --wipe stops a supervisor that a killed up has left in the middle of its start" {
+  raftctl down
+  data=$(raftctl path)
+  exec 8> "$data/lock"
+  flock 8 # The new supervisor waits for this lock.
+  "$RAFTCTL_BIN" up -d 3>&- 8>&- &
+  up=$!
+  until [[ -n $(supervisor_pid) ]]; do poll_pause; done
+  end_started "$up"
+
+  "$RAFTCTL_BIN" down --wipe --yes 3>&- 8>&- &
+  down=$!
+  until readlink "/proc/$down"/fd/* | grep -qE 'pidfd|inotify'; do poll_pause; done # It waits too.
+  exec 8>&-
+  wait "$down"
+  assert_equal "$(cluster_processes)" ""
+  assert [ ! -e "$data" ]
+}

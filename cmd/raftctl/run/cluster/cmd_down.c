@@ -113,12 +113,28 @@ static uint32_t choose_grace(const struct call *call)
                                                                                     : GRACE_MS);
 }
 
+/* An `up` that was killed may have left a supervisor that has not published its table yet. */
+static int open_after_start(struct call *call)
+{
+    int code = call_open(call, true);
+    if (code != EXIT_DONE || view_runs(call->view)) {
+        return code;
+    }
+
+    if (!raft_running_await_supervisor(&call->paths)) {
+        return EXIT_DONE;
+    }
+
+    call_close(call);
+    return call_open(call, true);
+}
+
 /* Stops the nodes and the supervisor, if any of them runs. */
 static int stop_cluster(struct call *call)
 {
     read_request_await(call, READ_REQUEST_DOWN);
 
-    int code = call_open(call, true);
+    int code = open_after_start(call);
     if (code != EXIT_DONE) {
         return code;
     }
