@@ -11,6 +11,7 @@
 
 #include "base/text.h"
 #include "output/print.h"
+#include "state/blind_spots.h"
 #include "state/run.h"
 #include "state/status_json.h"
 
@@ -50,7 +51,9 @@ struct raft_live_result check_result(const struct raft_view_checks *checks,
     return result;
 }
 
-void check_print(const struct call *call, const struct raft_view_checks *checks)
+/* `omitted` has a bit for each check that gets no row. */
+static void print_table(const struct call *call, const struct raft_view_checks *checks,
+                        uint32_t omitted)
 {
     static const char *const words[] = {[RAFT_LIVE_UNCHECKED] = "not checked",
                                         [RAFT_LIVE_OK] = "ok",
@@ -66,6 +69,10 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
     table.right = 1 << 2; /* Aligns column 2, COMPARED, to the right. */
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        if ((omitted >> check & 1) != 0) {
+            continue;
+        }
+
         struct raft_live_result result = check_result(checks, check);
         table_add(&table, PLAIN, "%s", raft_live_name(check));
         table_add(&table, colours[result.state], "%s", words[result.state]);
@@ -76,6 +83,40 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
     }
 
     table_print(&table, stdout, call->colour);
+}
+
+void check_print(const struct call *call, const struct raft_view_checks *checks)
+{
+    print_table(call, checks, 0);
+}
+
+static uint32_t find_omitted(const struct call *call, const struct raft_view_checks *checks)
+{
+    const struct blind_spots spots = blind_spots_to_omit(call);
+    uint32_t omitted = 0;
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        /* A check that can never pass may still fail, be in doubt, or decide the exit code. */
+        bool has_finding = check_result(checks, check).state != RAFT_LIVE_UNCHECKED ||
+                           checks->doubts[check][0] != 0;
+        if (blind_spots_has_check(&spots, check) && !has_finding) {
+            omitted |= 1U << check;
+        }
+    }
+    return omitted;
+}
+
+void check_print_briefly(const struct call *call, const struct raft_view_checks *checks)
+{
+    uint32_t omitted = find_omitted(call, checks);
+    uint32_t count = (uint32_t)__builtin_popcount(omitted);
+    if (count < RAFT_LIVE_COUNT) {
+        print_table(call, checks, omitted);
+    }
+
+    if (count > 0) {
+        printf("%u of %d invariants cannot be checked on these nodes; check -v lists %s.\n", count,
+               RAFT_LIVE_COUNT, count == 1 ? "it" : "them");
+    }
 }
 
 /* Prints the label and the text. Further lines of the text are indented. */

@@ -18,6 +18,8 @@ struct raft_live_result check_result(const struct raft_view_checks *checks,
 
 /* Prints a table. */
 void check_print(const struct call *call, const struct raft_view_checks *checks);
+/* The same, but on a terminal one line counts the checks that can never pass (blind_spots.h). */
+void check_print_briefly(const struct call *call, const struct raft_view_checks *checks);
 
 /* Prints each failed check in full: what happened, the rule, the messages and the usual causes. */
 void check_print_broken(const struct raft_view_checks *checks);

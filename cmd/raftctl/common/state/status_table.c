@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "output/print.h"
+#include "state/blind_spots.h"
 #include "view/fields.h"
 
 int status_exit(const struct raft_view *view)
@@ -143,37 +144,74 @@ static bool is_shown(const struct raft_field *field, const struct raft_view *vie
     return shown[field->shown];
 }
 
-static void add_headings(struct table *table, const struct raft_view *view, bool is_wide)
+static bool is_empty(const struct raft_field *field, const struct raft_view *view)
 {
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        char text[RAFT_FIELD_TEXT_BYTES];
+        raft_field_print(field, view, &view->nodes[i], text, sizeof text);
+        if (strcmp(text, "-") != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct columns {
+    const struct raft_field *fields[64]; /* A table has no more. */
+    uint32_t count;
+    char omitted[256]; /* the headings of those that the cluster can never fill */
+};
+
+static struct columns choose_columns(const struct call *call, bool is_wide)
+{
+    const struct blind_spots spots = blind_spots_to_omit(call);
+    struct columns columns = {};
+
     const struct raft_field *field;
     for (uint32_t i = 1; (field = raft_field_column(i)) != nullptr; i++) {
-        if (is_shown(field, view, is_wide)) {
-            /* `right` marks columns that align right, `spare` those that a narrow screen omits. */
-            uint64_t bit = UINT64_C(1) << table->columns++;
-            if (raft_field_is_number(field)) {
-                table->right |= bit;
-            }
-            if (!is_wide && field->shown == RAFT_FIELD_SPARE) {
-                table->spare |= bit;
-            }
-
-            table_add(table, BOLD, "%s", field->heading);
+        if (!is_shown(field, call->view, is_wide)) {
+            continue;
         }
+
+        /* A value is never hidden, even if the recipe did not promise it. */
+        if (blind_spots_has_column(&spots, field) && is_empty(field, call->view)) {
+            raft_text_join(columns.omitted, sizeof columns.omitted, ", ", "%s", field->heading);
+        } else {
+            columns.fields[columns.count++] = field;
+        }
+    }
+    return columns;
+}
+
+static void add_headings(struct table *table, const struct columns *columns, bool is_wide)
+{
+    for (uint32_t i = 0; i < columns->count; i++) {
+        const struct raft_field *field = columns->fields[i];
+
+        /* `right` marks columns that align right, `spare` those that a narrow screen omits. */
+        uint64_t bit = UINT64_C(1) << i;
+        if (raft_field_is_number(field)) {
+            table->right |= bit;
+        }
+        if (!is_wide && field->shown == RAFT_FIELD_SPARE) {
+            table->spare |= bit;
+        }
+
+        table_add(table, BOLD, "%s", field->heading);
     }
 }
 
-static void add_node(struct table *table, const struct raft_view *view,
-                     const struct raft_view_node *node, bool is_wide)
+static void add_node(struct table *table, const struct columns *columns,
+                     const struct raft_view *view, const struct raft_view_node *node)
 {
-    const struct raft_field *field;
-    for (uint32_t i = 1; (field = raft_field_column(i)) != nullptr; i++) {
-        if (is_shown(field, view, is_wide)) {
-            char text[RAFT_FIELD_TEXT_BYTES];
-            /* The id has its own column here, so a missing name is not replaced by it. */
-            bool is_nameless = field->shown == RAFT_FIELD_NAMED && node->service.name[0] == 0;
-            raft_field_print(field, view, node, text, sizeof text);
-            table_add(table, colour_of(view, node), "%s", is_nameless ? "-" : text);
-        }
+    for (uint32_t i = 0; i < columns->count; i++) {
+        const struct raft_field *field = columns->fields[i];
+        char text[RAFT_FIELD_TEXT_BYTES];
+        raft_field_print(field, view, node, text, sizeof text);
+
+        /* The id has its own column here, so a missing name is not replaced by it. */
+        bool is_nameless = field->shown == RAFT_FIELD_NAMED && node->service.name[0] == 0;
+        table_add(table, colour_of(view, node), "%s", is_nameless ? "-" : text);
     }
 }
 
@@ -191,16 +229,21 @@ void status_print(const struct call *call, const struct raft_target *only, bool 
                   bool is_unsafe)
 {
     const struct raft_view *view = call->view;
+    const struct columns columns = choose_columns(call, wide);
     struct table table;
-    table_init(&table, 0);
+    table_init(&table, columns.count);
 
     print_headline(call, is_unsafe);
-    add_headings(&table, view, wide);
+    add_headings(&table, &columns, wide);
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (status_is_wanted(only, view->nodes[i].id)) {
-            add_node(&table, view, &view->nodes[i], wide);
+            add_node(&table, &columns, view, &view->nodes[i]);
         }
     }
 
     table_print(&table, stdout, call->colour);
+    if (columns.omitted[0] != '\0') {
+        printf("%snot available for these nodes: %s%s\n", print_colour(call->colour, DIM),
+               columns.omitted, print_colour(call->colour, PLAIN));
+    }
 }

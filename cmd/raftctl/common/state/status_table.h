@@ -10,7 +10,8 @@
 /* Whether a node is among those that were asked for. only: nullptr = all. */
 bool status_is_wanted(const struct raft_target *only, raft_id id);
 
-/* Prints the headline and the table. only: nullptr = all nodes. is_unsafe: a check has failed. */
+/* Prints the headline and the table. only: nullptr = all nodes. is_unsafe: a check has failed.
+ * On a terminal, a line names the columns that are omitted (blind_spots.h). */
 void status_print(const struct call *call, const struct raft_target *only, bool wide,
                   bool is_unsafe);
 

@@ -53,7 +53,9 @@ const struct command command_check = {
                "  self_checks           No built-in node has failed an internal assertion.\n"
                "\n"
                "An invariant is reported as \"not checked\" if it depends on a field that the\n"
-               "nodes do not expose. Nodes that are down, and events that were lost before the\n"
+               "nodes do not expose. On a terminal, one line counts the invariants that can\n"
+               "never be checked on this kind of node or with this recipe, and `-v` lists them\n"
+               "with the reasons. Nodes that are down, and events that were lost before the\n"
                "check started, do not affect the exit code.\n"
                "\n"
                "`--history` instead checks that the results of `put`, `get`, `del`, `cas`,\n"
@@ -150,7 +152,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         node_warnings_add(call, nullptr, json);
         print_object(json);
     } else {
-        check_print(call, checks);
+        check_print_briefly(call, checks);
         check_print_doubts(checks);
         if (code == EXIT_VIOLATED) {
             printf("UNSAFE: ");
