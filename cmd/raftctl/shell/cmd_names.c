@@ -10,6 +10,7 @@
 
 #include "app/apps.h"
 #include "check/audit.h"
+#include "help/cmd_help.h"
 #include "lab/cmd_lab.h"
 #include "project/clusters.h"
 #include "project/recipes.h"
@@ -235,6 +236,7 @@ static const struct {
     {"recipes", print_recipes, ""},
     {"exercises", lab_print_names, ""},
     {"commands", print_commands, ""},
+    {"topics", help_print_names, ""},
     {"clusters", print_clusters, ""},
     {"partitions", print_nodes, partitions},
     {"targets", print_targets, ""},

@@ -6,7 +6,7 @@ load ../cli.bash
 @test "help begins with the main uses and names every command on one screen; help all explains each" {
   run -0 --keep-empty-lines raftctl help
   assert [ "$(raftctl help | wc -l)" -le 23 ]
-  assert_output --regexp "  up 5 .*  top .*  kill leader --wait .*  start .*  timeline .*  help bats "
+  assert_output --regexp "  up 5 .*; top .*  kill leader --wait .*; start .*  timeline .*  help bats "
   assert_equal "$(raftctl --help)" "$(raftctl help)"
   all=$(raftctl help all)
   refute grep supervise <<< "$output$all"
@@ -14,6 +14,30 @@ load ../cli.bash
     grep -qw "$command" <<< "$output"
     assert_equal "$command $(grep -cE "^  $command  +[a-z]" <<< "$all")" "$command 1"
   done
+}
+
+@test "help names the first page of each way, and shows the operations on servers as jobs" {
+  run -0 raftctl help
+  assert_equal "$(sed -n 's/^\(.*\) (read: raftctl help \(.*\))$/\1: \2/p' <<< "$output")" \
+    "Learn and experiment: guide
+Test and operate a server or an application: operations
+Embed and deploy: embed"
+
+  run -0 sed -n '/^Test and operate/,/^Embed/p' <<< "$output"
+  for job in 'up --like etcd' member backup restore 'restart .*--program'; do
+    assert_line --regexp "(^ |;) $job "
+  done
+}
+
+@test "the help of member, backup and restore begins with what holds for every kind of node" {
+  for name in member backup restore; do
+    run -0 raftctl help $name
+    common=$(sed '/socket server/,$d' <<< "$output")
+    assert [ "$(wc -l <<< "$common")" -ge 8 ]
+    refute grep -iE 'built-in|embedded|connect' <<< "$common"
+    assert_output --regexp 'socket server.*[Bb]uilt-in'
+  done
+  refute grep -E '^  (move|demote) ' <<< "$(raftctl help member)"
 }
 
 @test "help up and help sim begin with examples, fit two screens, and name every option" {
@@ -44,12 +68,30 @@ load ../cli.bash
   assert [ "${#lines[@]}" -le 10 ]
 }
 
-@test "help all lists the six pages of the manual first, and every other page in a part" {
-  index=$(raftctl help all | sed -n '/^The manual/,$p')
-  assert_equal "$(grep -oE '^  raft[a-z-]+' <<< "$index" | sed -n '1,6s/.*raftctl-//p' | xargs)" \
-    "guide install dashboard experiments faults testing"
-  # A page that manual_pages.c does not list appears under a sixth heading.
-  assert_equal "$(grep -oE '^[A-Z][a-z]+' <<< "$index" | xargs)" "The Further Reference Running Libraries"
+@test "help all lists the pages in three ways and a reference, and each way begins with its first page" {
+  # A page that manual_pages.c does not list appears under a fifth heading.
+  run -0 sed -n '/ (raftctl help PAGE)$/{N; s/ (.*)\n  \(raft[a-z-]*\) .*/: \1/p}' <<< "$(raftctl help all)"
+  assert_output "Learn and experiment: raftctl-guide
+Test and operate a server or an application: raftctl-operations
+Embed and deploy: raftctl-embed
+Reference: raftctl"
+}
+
+@test "the short name of a page opens it, also that of a page of an earlier release" {
+  for name in guide install dashboard experiments testing own-nodes servers applications design guarantees features \
+    json story cluster recipes reference hosts rest security troubleshooting embed node operations own-server replay; do
+    run -0 raftctl help $name
+    assert_line --index 0 --regexp "^# raftctl-$name\\([0-9]\\)$"
+  done
+}
+
+@test "the completion of help offers the commands, the topics, and a name that opens each page" {
+  names=$(raftctl names line -- help '')
+  for name in $(raftctl names commands) all keys bats; do grep -qxF "$name" <<< "$names"; done
+  assert_equal "$(sort <<< "$names" | uniq -d)" ""
+
+  opened=$(for name in $names; do raftctl help "$name" | sed -n '1{/^# raft/p}'; done)
+  assert_equal "$(sort <<< "$opened")" "$(head -qn 1 "$CHECKOUT"/man/*.[1-8].md | sort)"
 }
 
 @test "a command or topic that has the name of a page points to that page" {
@@ -96,6 +138,13 @@ expect_best() {
   expect_best "faults partitions" asymmetric
   expect_best down "how do I delete my cluster"
   expect_best "install supported-systems" musl
+}
+
+@test "a search for tls or upgrade also leads to the page for operators" {
+  for word in tls upgrade; do
+    run -0 raftctl help $word
+    assert_line --regexp '(best match|see): raftctl help operations [a-z]'
+  done
 }
 
 @test "a section is shown with its subsections, and without the next section" {

@@ -32,21 +32,24 @@ const struct command command_backup = {
     .summary = "save the cluster's data in a file",
     .usage = "FILE",
     .details = "Writes the data of the cluster to FILE (`-` for stdout), for `raftctl restore`.\n"
-               "The cluster may be stopped, or clients may keep writing.\n"
+               "Clients may keep writing meanwhile. The backup contains every write that was\n"
+               "acknowledged before the command began. If `backup` cannot guarantee that, it\n"
+               "still writes FILE, but says so and exits with 11.\n"
                "\n"
-               "If FILE is an earlier backup of the same data, it is replaced once the new one\n"
-               "is complete. Any other backup is kept as FILE.former.N, with a warning. A file\n"
-               "that is no backup is refused.\n"
+               "A socket server such as etcd must be running, and its recipe needs a `backup`\n"
+               "step. An existing FILE is kept as FILE.former.N. Keys that the recipe's `setup`\n"
+               "has made, such as Vault's, go into FILE.setup, which `restore` needs in any\n"
+               "other cluster. See `raftctl help operations`.\n"
                "\n"
-               "The backup contains every write that was acknowledged before the command began.\n"
-               "If too many nodes have lost their data to guarantee that, `backup` still writes\n"
-               "FILE, but says so and exits with 11.\n"
+               "Built-in and embedded nodes may be running or stopped. If FILE is an earlier\n"
+               "backup of the same data, it is replaced once the new one is complete. Any other\n"
+               "backup is kept as FILE.former.N, with a warning. A file that is no backup is\n"
+               "refused. For a deployed cluster, see `raftctl help hosts`.\n"
                "\n"
-               "A socket server must be running, and its recipe needs a `backup` step. An\n"
-               "existing FILE is then always kept. Keys that the recipe's `setup` has made, such\n"
-               "as Vault's, go into FILE.setup, which `restore` needs in any other cluster.\n"
+               "Stdio nodes have no backup.\n"
                "\n"
-               "Stdio nodes have no backup. For a deployed cluster, see `raftctl help hosts`.",
+               "Examples:\n"
+               "  raftctl backup before-upgrade",
     .options = backup_options,
     .completes = "files",
     .flags = COMMAND_ANY_VERSION,

@@ -141,7 +141,8 @@ const struct command command_restart = {
                "that it marks as `once`, such as etcd's `--force-new-cluster`, is not kept.\n"
                "\n"
                "Examples:\n"
-               "  raftctl restart followers",
+               "  raftctl restart followers\n"
+               "  raftctl restart n1 --program /opt/etcd/etcd  # upgrade one node",
     .options = restart_options,
     ANY_TARGETS,
     .flags = COMMAND_TARGETS | COMMAND_PASSES_WORDS,

@@ -55,7 +55,7 @@ const struct command command_help = {
                "  raftctl help guide\n"
                "  raftctl help faults bad-links\n"
                "  raftctl help change the election timeout",
-    .completes = "commands",
+    .completes = "topics",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
     .args_max = 32,
     .check = check_by_running,
@@ -192,26 +192,27 @@ static void print_command(const struct command *command, bool wants_all)
     }
 }
 
-/* With the names of the other commands it fits a terminal of 24 lines. */
+/* With the names of the other commands it fits a terminal of 24 lines. Each heading is a way
+ * through the manual (manual_pages.c), and names its first page. */
 static const char overview[] =
     "raftctl runs Raft clusters on this machine for you to watch, break and test.\n"
     "usage: raftctl [-c NAME] COMMAND [ARGUMENT...]\n"
-    "\n"
-    "  up 5                 start five nodes and the dashboard; down stops them\n"
-    "  up --like etcd       run real etcd servers instead of the built-in nodes\n"
-    "  top                  reopen the dashboard; web shows it in a browser\n"
-    "  lab                  learn Raft in a course of exercises\n"
-    "  kill leader --wait   kill the leader, and time the election of the next one\n"
-    "  start down           start the nodes that are down; status lists all nodes\n"
-    "  timeline             show who led when, and each failover; report draws it\n"
-    "  help bats            print a first test; wait new-leader waits in a test\n"
-    "  put KEY VALUE        write a value; get KEY reads it\n"
-    "  partition n1         cut n1 off; heal removes all faults; faults lists them\n"
-    "  exec app -- COMMAND  run your client under a name that faults can target\n"
-    "  bench failover       measure many failovers, or compare settings\n"
-    "  chaos                inject faults and check Raft's invariants\n"
-    "  sim -- PROGRAM       search your own Raft for bugs, in virtual time\n"
-    "\n";
+    "Learn and experiment (read: raftctl help guide)\n"
+    "  up 5                start five nodes; top shows them; down stops them\n"
+    "  kill leader --wait  time the next election; start down restarts the node\n"
+    "  partition n1        cut n1 off; heal removes all faults; faults lists them\n"
+    "  timeline            show who led when; bench failover measures many failovers\n"
+    "  help bats           print a first test; wait new-leader waits in a test\n"
+    "  lab                 learn Raft in exercises; sim finds bugs in your own Raft\n"
+    "Test and operate a server or an application (read: raftctl help operations)\n"
+    "  up --like etcd      run real etcd servers; status lists the nodes\n"
+    "  member replace n1   replace a node; restart n1 --program NEW upgrades it\n"
+    "  backup FILE         save the cluster's data; restore FILE brings it back\n"
+    "  chaos               inject random faults; check tests Raft's invariants\n"
+    "  test -- COMMAND     run your tests on a cluster; exec lets faults hit a client\n"
+    "Embed and deploy (read: raftctl help embed)\n"
+    "  up --embedded       run your own program, with raftctl's Raft inside it\n"
+    "  export              write the files for real hosts; connect monitors them\n";
 
 static bool is_in_overview(const struct command *command)
 {
@@ -232,7 +233,7 @@ static void print_overview(void)
     }
     fputs(overview, stdout);
     print_wrapped(names, 2); /* A small indent keeps the overview on one screen. */
-    printf("More: help COMMAND, help guide, help all, or help WORDS to search the manual\n");
+    printf("More: help COMMAND, help all, or help WORDS to search the manual\n");
 }
 
 static void print_all(void)
@@ -367,6 +368,51 @@ static void print_library_path(const struct call *call, const char *name)
     char folder[PATH_MAX];
     find_own_folder(call, "../share/raftctl", folder);
     printf("%s/%s\n", folder, name);
+}
+
+/* Those that run_help() prefers to a page of the same name. */
+static const char *const topics[] = {"all",     "keys",         "conditions",    "targets",
+                                     "options", "time",         "sim-faults",    "exit-codes",
+                                     "bats",    "bats-library", "pytest-library"};
+
+static bool is_command_or_topic(const char *name)
+{
+    for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++) {
+        if (strcmp(name, topics[i]) == 0) {
+            return true;
+        }
+    }
+    return command_find(name) != nullptr;
+}
+
+static void print_page_names(void)
+{
+    static const char prefix[] = "raftctl-";
+
+    struct manual manual;
+    manual_list_pages(&manual);
+    for (size_t i = 0; i < manual.count; i++) {
+        char name[MANUAL_NAME_BYTES];
+        manual_write_topic(&manual, &manual.pages[i], name);
+
+        const char *brief = raft_text_starts_with(name, prefix) ? name + strlen(prefix) : name;
+        puts(is_command_or_topic(brief) ? name : brief);
+    }
+}
+
+void help_print_names(struct call *call)
+{
+    (void)call;
+    for (uint32_t i = 0; i < commands_count; i++) {
+        if ((commands[i]->flags & COMMAND_HIDDEN) == 0) {
+            puts(commands[i]->name);
+        }
+    }
+
+    for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++) {
+        puts(topics[i]);
+    }
+    print_page_names();
 }
 
 void help_print_orientation(const char *word)

@@ -39,10 +39,8 @@ void manual_print_index(void)
 
     for (size_t i = 0; i < manual.count; i++) {
         const struct manual_page *page = &manual.pages[i];
-        if (i == 0) {
+        if (i == 0 || page->part != page[-1].part) {
             printf("\n%s (raftctl help PAGE)\n", page->part->heading);
-        } else if (page->part != page[-1].part) {
-            printf("%s\n", page->part->heading);
         }
         print_summary(&manual, page);
     }

@@ -11,27 +11,53 @@
 #include "command/command.h"
 #include "output/print.h"
 
-/* Add each new page to one of these parts. The last part collects those that were forgotten. */
+/* The weights of a match in a search: a tutorial is a better answer than a table. */
+static constexpr double TUTORIAL = 1.15;
+static constexpr double TOPIC = 1;
+static constexpr double REFERENCE = 0.95;
+static constexpr double LIBRARY = 0.8;
+
+/* The three ways through the manual, each beginning with its first page, and the reference. Add
+ * each new page to one of these parts. The last part collects those that were forgotten. */
 static const struct manual_part parts[] = {
-    {"The manual",
-     1.15,
-     {"raftctl-guide.7", "raftctl-install.7", "raftctl-dashboard.7", "raftctl-experiments.7",
-      "raftctl-faults.7", "raftctl-testing.7"}},
-    {"Further topics",
-     1,
-     {"raftctl-own-nodes.7", "raftctl-servers.7", "raftctl-applications.7", "raftctl-chaos.7",
-      "raftctl-time.7", "raftctl-lab.7", "raftctl-design.7", "raftctl-guarantees.7",
-      "raftctl-features.7"}},
+    {"Learn and experiment",
+     {{"raftctl-guide.7", TUTORIAL},
+      {"raftctl-install.7", TUTORIAL},
+      {"raftctl-dashboard.7", TUTORIAL},
+      {"raftctl-experiments.7", TUTORIAL},
+      {"raftctl-faults.7", TUTORIAL},
+      {"raftctl-time.7", TOPIC},
+      {"raftctl-lab.7", TOPIC},
+      {"raftctl-own-nodes.7", TOPIC},
+      {"raftctl-design.7", TOPIC}}},
+    {"Test and operate a server or an application",
+     {{"raftctl-operations.7", TUTORIAL},
+      {"raftctl-servers.7", TOPIC},
+      {"raftctl-own-server.7", TOPIC},
+      {"raftctl-replay.7", TOPIC},
+      {"raftctl-testing.7", TUTORIAL},
+      {"raftctl-applications.7", TOPIC},
+      {"raftctl-chaos.7", TOPIC}}},
+    {"Embed and deploy",
+     {{"raftctl-embed.7", TOPIC},
+      {"raftctl-hosts.7", TOPIC},
+      {"raftctl-rest.7", TOPIC},
+      {"raftctl-security.7", TOPIC},
+      {"raftctl-troubleshooting.7", TOPIC}}},
     {"Reference",
-     0.95,
-     {"raftctl.1", "raftctl-json.7", "raftctl-story.7", "raftctl-cluster.5", "raftctl-recipes.7",
-      "raftctl-reference.7"}},
-    {"Running a service",
-     1,
-     {"raftctl-hosts.7", "raftctl-rest.7", "raftnode.8", "raftctl-security.7",
-      "raftctl-troubleshooting.7"}},
-    {"Libraries", 0.8, {"raftctl-embed.7", "raftctl-node.3", "raftctl.3", "raftctl-test.3"}},
-    {"Other pages", 1, {nullptr}},
+     {{"raftctl.1", REFERENCE},
+      {"raftctl-reference.7", REFERENCE},
+      {"raftctl-guarantees.7", TOPIC},
+      {"raftctl-features.7", TOPIC},
+      {"raftctl-json.7", REFERENCE},
+      {"raftctl-story.7", REFERENCE},
+      {"raftctl-cluster.5", REFERENCE},
+      {"raftctl-recipes.7", REFERENCE},
+      {"raftctl-node.3", LIBRARY},
+      {"raftctl.3", LIBRARY},
+      {"raftctl-test.3", LIBRARY},
+      {"raftnode.8", TOPIC}}},
+    {.heading = "Other pages"},
 };
 
 static void place_page(struct manual_page *page)
@@ -39,10 +65,12 @@ static void place_page(struct manual_page *page)
     char name[2 * MANUAL_NAME_BYTES];
     raft_text_format(name, sizeof name, "%s.%c", page->name, page->section);
 
+    page->weight = TOPIC;
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         page->part = &parts[i];
-        for (page->place = 0; parts[i].pages[page->place] != nullptr; page->place++) {
-            if (strcmp(parts[i].pages[page->place], name) == 0) {
+        for (page->place = 0; parts[i].pages[page->place].name != nullptr; page->place++) {
+            if (strcmp(parts[i].pages[page->place].name, name) == 0) {
+                page->weight = parts[i].pages[page->place].weight;
                 return;
             }
         }

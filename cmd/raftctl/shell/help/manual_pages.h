@@ -17,8 +17,10 @@ enum { MANUAL_SUMMARY_LINE = 3 };  /* the line of a page that states its purpose
 
 struct manual_part {
     const char *heading;
-    double weight;         /* of a match in a search: a tutorial is a better answer than a table */
-    const char *pages[12]; /* with their sections; ends with nullptr */
+    struct {
+        const char *name; /* with its section; nullptr ends the list */
+        double weight;
+    } pages[16];
 };
 
 struct manual_page {
@@ -26,6 +28,7 @@ struct manual_page {
     char section;                   /* '7' */
     const struct manual_part *part; /* never nullptr */
     size_t place;                   /* within its part */
+    double weight;                  /* of a match in a search */
 };
 
 struct manual_section {

@@ -249,7 +249,7 @@ static double score_candidate(const struct manual_search *search, const struct c
     if (total == 0 || covered < coverage_min * total) {
         return 0;
     }
-    return score * (covered / total) * candidate->section.page.part->weight;
+    return score * (covered / total) * candidate->section.page.weight;
 }
 
 static int compare_numbers(double a, double b)
@@ -266,8 +266,8 @@ static int compare_candidates(const void *left, const void *right)
     const struct candidate *a = *(const struct candidate *const *)left;
     const struct candidate *b = *(const struct candidate *const *)right;
 
-    int order = compare_numbers(a->title_fit * a->section.page.part->weight,
-                                b->title_fit * b->section.page.part->weight);
+    int order = compare_numbers(a->title_fit * a->section.page.weight,
+                                b->title_fit * b->section.page.weight);
     if (order != 0) {
         return order;
     }

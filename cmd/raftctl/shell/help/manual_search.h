@@ -5,7 +5,7 @@
  * Sections whose title has all words of the query come first. A title is the heading, and also the
  * index terms that a comment below the heading may add: <!-- help: exit codes, return value -->.
  * The other sections are ranked by Okapi BM25, which favours rare words and short sections. Words
- * count more in a title or next to each other, and a tutorial ranks above a table (manual_pages.h).
+ * count more in a title or next to each other, and a tutorial ranks above a table (manual_pages.c).
  */
 #ifndef RAFTCTL_MANUAL_SEARCH_H
 #define RAFTCTL_MANUAL_SEARCH_H
