@@ -123,7 +123,7 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
 
     if (raft_view_reads_traffic(view)) {
         SAY("The leader is unknown: the traffic between the nodes does not show it.");
-        MORE("See YOUR OWN SERVER in raftctl help servers.");
+        MORE("See IF NO LEADER APPEARS in raftctl help own-server.");
         return true;
     }
 
@@ -147,7 +147,7 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
     SAY("The leader is unknown: %s.", why);
     MORE("%s", raft_view_can(view, RAFT_CAN_SHOW_ROLE)
                    ? "raftctl config shows what the probes read."
-                   : "To add a probe, see YOUR OWN SERVER in raftctl help servers.");
+                   : "To add a probe, see IF NO LEADER APPEARS in raftctl help own-server.");
     return true;
 }
 

@@ -501,7 +501,7 @@ bool raft_probe_admit(struct raft_probe_caller *caller, struct raft_span command
     char why[RAFT_PROBE_TEXT_BYTES];
 
     if (step->source == RAFT_RECIPE_NONE) {
-        raft_text_format(why, sizeof why, "the recipe has no %s step; see raftctl help servers",
+        raft_text_format(why, sizeof why, "the recipe has no %s step; see raftctl help recipes",
                          verbs[op]);
         reject(&(struct step_request){caller, op, done, .context = context}, why, nullptr);
         return false;

@@ -60,7 +60,7 @@ raft_search_abilities(const struct raft_search_subject *subject)
 /* Returns the part of the manual that says how the messages of the program are read. */
 static inline const char *raft_search_find_help(const struct raft_search_subject *subject)
 {
-    return subject->server != nullptr ? "\"If no leader appears\" in raftctl help servers"
+    return subject->server != nullptr ? "\"If no leader appears\" in raftctl help own-server"
                                       : "MESSAGES in raftctl help own-nodes";
 }
 

@@ -147,6 +147,11 @@ expect_best() {
   done
 }
 
+@test "a search for a field of JSON says how to look it up" {
+  run -0 raftctl help json promised_index
+  assert_line --index 0 "## Look up a field"
+}
+
 @test "a section is shown with its subsections, and without the next section" {
   run -0 raftctl help faults disks
   assert_line --index 0 "## Disks"

@@ -61,7 +61,7 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
 @test "a server gets its words and files, and keeps its ports until it is deleted" {
   write_recipe
   run -0 raftctl up 2 -d -f web.yaml
-  assert_line "the roles are not known, because there is no probe (raftctl help servers)"
+  assert_line "the roles are not known, because there is no probe (raftctl help own-server)"
   run -0 raftctl config web.yaml
   refute_output --partial "no new response"
   local address

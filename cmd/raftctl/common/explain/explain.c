@@ -286,5 +286,5 @@ const char *explain_unread_messages(const struct call *call)
         (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec) &&
          !has_decoding_failed(call));
     return is_read ? nullptr
-                   : "raftctl cannot decode the messages of this server (raftctl help servers)";
+                   : "raftctl cannot decode the messages of this server (raftctl help own-server)";
 }

@@ -106,7 +106,7 @@ static bool print_hints(const struct call *call, const struct raft_traffic_hints
     }
 
     say(call, "run raftctl down, then complete this line in a cluster file, or pass its value to "
-              "up --fields (raftctl help servers):");
+              "up --fields (raftctl help own-server):");
     say(call, "program_fields:%s%s%s", spec.program_fields[0] != 0 ? " " : "", spec.program_fields,
         line);
     return true;
@@ -166,13 +166,14 @@ void explain_traffic(const struct call *call)
         say(call, "the roles are not known; " TRAFFIC_PROTO_ADVICE);
     } else if (is_raft_unread) {
         say(call, "the roles are not known; add a probe that reads them from a request or from the "
-                  "log (see raftctl help servers)");
+                  "log (see raftctl help own-server)");
     } else if (has_hints && notes->format[0] == 0 && !notes->hints.has_term) {
         say(call, "no name helps if the term is inside an encoded payload; then add a probe that "
                   "reads the roles from a request or from the log");
     } else if (!has_hints && notes->format[0] == 0) {
         if (call->view->nodes_count == 1 || !has_note(call)) {
-            say(call, "the roles are not known, because there is no probe (raftctl help servers)");
+            say(call,
+                "the roles are not known, because there is no probe (raftctl help own-server)");
         } else {
             say(call, "the roles are not known yet: no message between the nodes was seen "
                       "(raftctl wait leader waits for an election)");

@@ -295,7 +295,7 @@ static uint32_t choose_clients(struct chaos *chaos)
         options_number(&call->options, "clients", asks_node || lacks_steps ? 0 : CHAOS_CLIENTS);
     if (count > 0 && lacks_steps) {
         fatal(call, EXIT_REFUSED,
-              "--clients requires a recipe with put and get steps (see raftctl help servers)");
+              "--clients requires a recipe with put and get steps (see raftctl help recipes)");
     }
 
     if (count > 0 && asks_node && !app_find(call->view->cluster.app, &chaos->app)) {

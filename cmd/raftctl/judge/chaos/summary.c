@@ -213,7 +213,7 @@ static void print_how_to_test_log(const struct raft_recipe *recipe, const char *
     }
 
     printf("%sto test the log, add put and get steps like these to the recipe (raftctl help "
-           "servers):\n",
+           "recipes):\n",
            indent);
     if (recipe->put.source == RAFT_RECIPE_NONE) {
         printf("%s  put: {http: 'PUT {port}/kv/{key}', body: '{value}', ok: '200'}\n", indent);

@@ -38,7 +38,7 @@ static int check_cluster(const struct failover_subject *subject)
         }
         return complain(
             call, EXIT_REFUSED,
-            "the recipe has no probe that identifies the leader; see raftctl help servers");
+            "the recipe has no probe that identifies the leader; see raftctl help own-server");
     }
 
     if (!raft_view_has_votes(view)) {

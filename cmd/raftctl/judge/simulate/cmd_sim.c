@@ -148,7 +148,7 @@ static const char raft_search_details[] =
     "With PROGRAM, a recipe or `--lab`, `sim` searches your own Raft for a bug,\n"
     "shrinks the failure to a few steps, and saves them as `NAME.story` and\n"
     "`NAME.html`. With `--keep-going`, it then looks for other bugs. See\n"
-    "`raftctl help own-nodes` and `raftctl help servers`.\n"
+    "`raftctl help own-nodes` and `raftctl help replay`.\n"
     "\n"
     "`sim` treats PROGRAM as a socket server if its command line contains `{port}`,\n"
     "`{all}` or `{peers}`, or if you pass `--each` or `--join`. For a socket server,\n"

@@ -386,7 +386,7 @@ void ask_check_recipe(struct call *call, const char *verb)
         fatal(call, EXIT_USAGE,
               recipe.has_rest
                   ? "cluster %s is remote, and its HTTP API does not support %s"
-                  : "the recipe of cluster %s does not define %s (see raftctl help servers)",
+                  : "the recipe of cluster %s does not define %s (see raftctl help recipes)",
               call->paths.name, verb);
     }
 }

@@ -148,7 +148,7 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
         if (!raft_view_can(call->view, RAFT_CAN_SHOW_ROLE) &&
             !raft_view_reads_traffic(call->view)) {
             test_warn(call, "this breakpoint will never trigger: the recipe has no probe (raftctl "
-                            "help servers)");
+                            "help own-server)");
         }
     } else if (unread != nullptr && (point == RAFT_POINT_TERM || point == RAFT_POINT_COMMIT)) {
         test_warn(call, "this breakpoint will never trigger: %s", unread);

@@ -331,7 +331,8 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
     } else {
         code = waiting_for(call, &waiting, "up all");
         if (code == EXIT_DONE) {
-            say(call, "the roles are not known, because there is no probe (raftctl help servers)");
+            say(call,
+                "the roles are not known, because there is no probe (raftctl help own-server)");
         }
     }
 

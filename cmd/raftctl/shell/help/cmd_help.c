@@ -490,6 +490,13 @@ static int search_manual(const struct call *call, const char *words)
     struct manual_hits hits;
     manual_find(words, MANUAL_TEXT, &hits);
 
+    /* The fields of JSON are not in the manual, but in a schema. */
+    bool may_name_field = hits.count == 0 || strchr(words, '_') != nullptr;
+    if (may_name_field && strcasestr(words, "json") != nullptr &&
+        manual_show("raftctl-json look-up-a-field")) {
+        return EXIT_DONE;
+    }
+
     const char *guess = guess_command(words, &hits);
     if (guess != nullptr || hits.count == 0) {
         return refuse_topic(call, words, guess, &hits);

@@ -305,7 +305,7 @@ static void choose_hits(struct manual_search *search, struct manual_hits *hits)
     hits->is_exact = count > 0 && ranking[0]->title_fit >= 1;
 }
 
-/* The JSON reference has a heading for every subject but explains none, so a query must name it. */
+/* The JSON page names every command but explains none, so a query must name it. */
 static bool is_relevant(const struct manual_query *query, const struct manual_page *page)
 {
     return strcmp(page->name, "raftctl-json") != 0 || manual_has_term(query, "json");

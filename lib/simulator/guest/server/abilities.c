@@ -61,7 +61,7 @@ static void find_requests(const struct raft_recipe *recipe, struct raft_guest_ab
 
     if (recipe->put.source == RAFT_RECIPE_NONE && !abilities->skips_requests) {
         raft_text_format(reason, RAFT_GUEST_REASON_BYTES,
-                         "that needs a recipe with put and get; see raftctl help servers");
+                         "that needs a recipe with put and get; see raftctl help recipes");
     }
     abilities->lacks_reads = reason[0] == '\0' && recipe->get.source == RAFT_RECIPE_NONE;
 

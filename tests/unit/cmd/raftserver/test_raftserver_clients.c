@@ -99,7 +99,7 @@ static void only_a_rule_says_that_a_write_is_done_or_not(void **state)
     submit(2, 1, RAFT_KV_PUT); /* the same seq of another client */
     assert_int_equal(asked_count, 1);
     submit(1, 99, RAFT_KV_DEL);
-    expect_reply(RAFT_REPLY_OK, "the recipe has no del step; see raftctl help servers");
+    expect_reply(RAFT_REPLY_OK, "the recipe has no del step; see raftctl help recipes");
     assert_int_equal(sent_bytes[0], RAFT_KV_BAD);
 }
 

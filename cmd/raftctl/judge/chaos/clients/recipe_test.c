@@ -123,7 +123,7 @@ static enum trial_outcome judge_step(struct chaos *chaos, const struct raft_hist
     complain(chaos->call, code, "no fault was injected, because %s%s", why,
              code == EXIT_INCONCLUSIVE ? ""
                                        : ": either a put, get or cas rule in the recipe is wrong, "
-                                         "or the server is failing (raftctl help servers)");
+                                         "or the server is failing (raftctl help recipes)");
     fputs(lines, stderr);
     end_program(code);
 }

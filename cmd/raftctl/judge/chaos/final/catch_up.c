@@ -240,7 +240,7 @@ static bool find_doubt(const struct chaos *chaos, const struct chaos_catch_up *c
     if (!check->has_writes) {
         append(text, bytes,
                "some leaders repair a follower's log only after a new write: add a working put "
-               "step to the recipe to test this (raftctl help servers)");
+               "step to the recipe to test this (raftctl help recipes)");
         return true;
     }
 

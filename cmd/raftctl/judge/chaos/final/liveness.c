@@ -266,7 +266,7 @@ int chaos_demand_work(struct chaos *chaos)
     if (chaos->clients == nullptr && !shows_roles) {
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "no node has died, but nothing else could be checked: add a probe, or put "
-                        "and get steps, to the recipe (raftctl help servers)");
+                        "and get steps, to the recipe (raftctl help recipes)");
     }
     if (chaos->clients == nullptr) {
         return await_stable(chaos);

@@ -140,7 +140,7 @@ bool chaos_play_lone_follower(struct chaos_stage *stage, enum raft_fault_kind ki
     stage->row->ms = raft_clock_ms() - stage->fault_ms;
     return is_seen || chaos_stage_skip(stage,
                                        "the role of n%u was unknown while it was cut off (add a "
-                                       "probe; see raftctl help servers)",
+                                       "probe; see raftctl help own-server)",
                                        id);
 }
 

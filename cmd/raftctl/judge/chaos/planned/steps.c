@@ -439,11 +439,12 @@ bool chaos_stage_await_roles(struct chaos_stage *stage, uint64_t limit_ms)
         if (chaos_now_ms(stage->chaos) >= end_ms ||
             explain_traffic_progress(call) == TRAFFIC_UNREADABLE) {
             (void)chaos_stage_skip(stage, "the roles of the nodes cannot be read");
-            append(stage->row->advice, sizeof stage->row->advice, "%s",
-                   explain_traffic_lacks_proto(call)
-                       ? TRAFFIC_PROTO_ADVICE
-                       : "add a probe to the recipe (raftctl help servers), such as probe: {http: "
-                         "'GET {port}/status', role: .role, term: .term}");
+            append(
+                stage->row->advice, sizeof stage->row->advice, "%s",
+                explain_traffic_lacks_proto(call)
+                    ? TRAFFIC_PROTO_ADVICE
+                    : "add a probe to the recipe (raftctl help own-server), such as probe: {http: "
+                      "'GET {port}/status', role: .role, term: .term}");
             return false;
         }
         if (!chaos_stage_look(stage)) {

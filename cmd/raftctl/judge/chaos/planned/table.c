@@ -146,7 +146,7 @@ static bool has_needs(struct chaos_stage *stage, const struct planned_situation 
     if (!chaos_can_put(chaos)) {
         return chaos_stage_skip(stage,
                                 chaos->recipe != nullptr
-                                    ? "requires a put step in the recipe (raftctl help servers)"
+                                    ? "requires a put step in the recipe (raftctl help recipes)"
                                     : "requires the kv app");
     }
     if (situation->need == NEEDS_FRESH_READS && !has_fresh_reads(stage)) {
