@@ -141,3 +141,16 @@ assert_complete() {
   assert_line --regexp '^monotone +FAILED '
   assert_line --partial "7 of 9 invariants"
 }
+
+@test "a connected cluster has no processes, no faults and no history of its terms" {
+  write_recipe "${STATUS/role:/cluster: \'^\', role:}"
+  cluster_up 3 -f recipe.yaml
+  { sed '/^run\|^program/d' recipe.yaml; echo "nodes: [$(raftctl port --format '{host: {host}, port: {port}}')]"; } > far.yaml
+  raftctl -c far connect far.yaml -t 60
+  raftctl -c far wait leader
+
+  run -0 in_terminal -c far status
+  assert_columns "ID PROCESS STATE TERM COMMIT LAG"
+  run -0 in_terminal -c far check
+  assert_rows election_safety
+}
