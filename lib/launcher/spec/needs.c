@@ -2,11 +2,13 @@
 /* Finds the clusters that an application needs, and gives their nodes slots. */
 #include "spec/needs.h"
 
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "spec/recipe.h"
 
 void raft_needs_paths(const struct raft_paths *own, const char *cluster, struct raft_paths *paths)
 {
@@ -120,8 +122,18 @@ static void write_without_schemes(FILE *out, const char *addresses)
     }
 }
 
-size_t raft_needs_write_word(FILE *out, const struct raft_spec *application, const char *text,
-                             const char *at)
+/* The folders of all clusters lie side by side, and each contains those of its nodes. A path with
+ * ".." would lead elsewhere if the application's folder is a symbolic link. */
+static void write_shared_folder(FILE *out, const char *node_folder, const char *cluster)
+{
+    char folder[PATH_MAX];
+    raft_text_format(folder, sizeof folder, "%s", node_folder);
+
+    fprintf(out, "%s/%s/" RAFT_RECIPE_SHARED_FOLDER, dirname(dirname(folder)), cluster);
+}
+
+size_t raft_needs_write_word(FILE *out, const struct raft_spec *application,
+                             const char *node_folder, const char *text, const char *at)
 {
     if (*at != '{' || (at != text && at[-1] == '$')) {
         return 0;
@@ -142,6 +154,11 @@ size_t raft_needs_write_word(FILE *out, const struct raft_spec *application, con
         if (raft_text_starts_with(at + bytes, RAFT_NEEDS_HOSTS)) {
             write_without_schemes(out, need->addresses);
             return bytes + strlen(RAFT_NEEDS_HOSTS);
+        }
+
+        if (raft_text_starts_with(at + bytes, RAFT_NEEDS_SHARED)) {
+            write_shared_folder(out, node_folder, need->cluster);
+            return bytes + strlen(RAFT_NEEDS_SHARED);
         }
     }
 

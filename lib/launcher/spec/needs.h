@@ -20,9 +20,10 @@
 #include "spec/paths.h"
 #include "spec/spec.h"
 
-/* The endings of the placeholders {etcd.addresses} and {etcd.hosts}. The second has no schemes. */
+/* The endings of placeholders such as {etcd.addresses}. The hosts have no schemes. */
 #define RAFT_NEEDS_ADDRESSES ".addresses}"
 #define RAFT_NEEDS_HOSTS     ".hosts}"
+#define RAFT_NEEDS_SHARED    ".shared_folder}"
 
 struct raft_needed_node {
     uint32_t need; /* the index in the application's `needs` */
@@ -60,8 +61,9 @@ enum raft_error raft_needs_list_nodes(const struct raft_paths *own,
                                       size_t message_bytes);
 
 /* If a placeholder of a need begins at `at`, which points into `text`, writes its value. Returns
- * the length of the placeholder; 0 = there is none. */
-size_t raft_needs_write_word(FILE *out, const struct raft_spec *application, const char *text,
-                             const char *at);
+ * the length of the placeholder; 0 = there is none. `node_folder` is that of a node of the
+ * application. */
+size_t raft_needs_write_word(FILE *out, const struct raft_spec *application,
+                             const char *node_folder, const char *text, const char *at);
 
 #endif

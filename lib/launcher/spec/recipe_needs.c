@@ -96,7 +96,8 @@ static void check_placeholders(struct raft_fields *fields, const struct raft_tre
 
         size_t part_bytes = strspn(dot + 1, NAME_LETTERS);
         bool is_part = raft_text_starts_with(dot, RAFT_NEEDS_ADDRESSES) ||
-                       raft_text_starts_with(dot, RAFT_NEEDS_HOSTS);
+                       raft_text_starts_with(dot, RAFT_NEEDS_HOSTS) ||
+                       raft_text_starts_with(dot, RAFT_NEEDS_SHARED);
 
         if (dot[1 + part_bytes] == '}' && is_part != has_need(recipe, at + 1, name_bytes)) {
             const char *name = recipe->needs[0].name;

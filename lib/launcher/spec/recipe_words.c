@@ -406,7 +406,8 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
         }
         is_escaped = *at == '\\' && !is_escaped;
 
-        size_t need_bytes = raft_needs_write_word(out, expansion->words->spec, text, at);
+        size_t need_bytes = raft_needs_write_word(out, expansion->words->spec,
+                                                  find_folder(expansion->words), text, at);
         if (need_bytes > 0) {
             at += need_bytes;
             continue;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # An application on a cluster that it needs: clusters/testing/lease.py on etcd.
-# bats file_tags=programs,needs:etcd,needs:jq
+# bats file_tags=programs,needs:etcd,needs:jq,needs:tls
 load ../cli.bash
 load ../helpers.bash
 
@@ -96,6 +96,26 @@ END
   raftctl down --wipe --yes
   run raftctl ls
   refute_output --partial etcd
+}
+
+@test "an application finds the certificates of etcd-tls, even if its directory is a symbolic link" {
+  require_pidfd_getfd
+  cluster_up 2 -f "$testing/lease-tls.yaml"
+  wait_for healthy
+  must_put colour blue
+  raftctl down
+
+  mv data/default "$BATS_TEST_TMPDIR/moved"
+  ln -s "$BATS_TEST_TMPDIR/moved" data/default
+  raftctl up -d
+  wait_for healthy
+  assert_equal "$(raftctl get colour)" blue
+}
+
+@test "the shared folder of a cluster that is not needed is an unknown placeholder" {
+  sed 's/{etcd.shared_folder}/{ectd.shared_folder}/' "$testing/lease-tls.yaml" > "$BATS_TEST_TMPDIR/typo.yaml"
+  run -2 raftctl config "$BATS_TEST_TMPDIR/typo.yaml"
+  assert_output --partial "unknown placeholder {ectd.shared_folder}"
 }
 
 @test "an existing cluster is neither adopted nor wiped" {
