@@ -54,10 +54,12 @@ def ask(path: str, body: dict[str, Any], timeout: float = 0.5) -> dict[str, Any]
     known = hosts
     connection = connect(known[0], timeout)
     try:
-        connection.request("POST", "/v3/" + path, json.dumps(body), headers)
+        connection.request("POST", "/v3/" + path, json.dumps(body), dict(headers))
         response = connection.getresponse()
         if response.status == 200:
             return dict(json.load(response))
+        if response.status in (400, 401):  # The token is outdated, so campaign() must log in again.
+            headers.clear()
     except (OSError, http.client.HTTPException):
         pass
     finally:
@@ -69,8 +71,7 @@ def ask(path: str, body: dict[str, Any], timeout: float = 0.5) -> dict[str, Any]
 
 def log_in() -> None:
     """etcd's HTTP gateway takes the user from a token, and not from the certificate."""
-    headers.clear()
-    answer = ask("auth/authenticate", {"name": "root", "password": "raftctl"}, timeout=2)
+    answer = ask("auth/authenticate", {"name": "root", "password": "raftctl"}, timeout=10)
     if "token" in answer:
         headers["Authorization"] = answer["token"]
 
@@ -83,11 +84,11 @@ IS_FREE = {"key": LOCK, "target": "CREATE", "create_revision": 0}
 def campaign() -> None:
     global active_until
     while True:
-        began = time.monotonic()
-        lease = ask("lease/grant", {"TTL": TTL}).get("ID")
-        if tls and not lease:  # There is no token yet, or it may have expired.
+        if tls and not headers:
             log_in()
 
+        began = time.monotonic()
+        lease = ask("lease/grant", {"TTL": TTL}).get("ID")
         take = [{"request_put": {"key": LOCK, "value": encode(options.name), "lease": lease}}]
         attempts = ({"compare": [test], "success": take} for test in (IS_MINE, IS_FREE))
         if lease and any(ask("kv/txn", attempt).get("succeeded") for attempt in attempts):

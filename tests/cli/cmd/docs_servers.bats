@@ -66,7 +66,7 @@ run_bats() {
 @test "page: raftctl-replay(7)" {
   require_pidfd_getfd
   local LONG='^UNSAFE|causes:|etcd\.story'
-  run_page raftctl-replay.7 '/buggy\|--like etcd/d'
+  run_page raftctl-replay.7 '/--like etcd/d'
 }
 
 @test "the test with dropped packets that raftctl-reference(7) names passes" {
