@@ -210,7 +210,15 @@ static enum raft_error open_for_end(const char *source, struct copy *copy)
 }
 
 /* Prints {"index": 45, "term": 2, "founding": "..", "whole": true, ..} for a backup, or for the log
- * that --backup would copy at this moment. */
+ * that --backup would copy at this moment. Unknown values are null.
+ *
+ *     index, term      of the last entry
+ *     founding         changes whenever the cluster is bootstrapped or recovered, so two positions
+ *                      can be compared only if it is the same
+ *     whole            the log is known to have lost no entries
+ *     cluster          the cluster's id
+ *     name, app, made  what a backup holds
+ *     stopped          the time of the last write, if the node was not running */
 static int print_end(const char *source, struct copy *copy)
 {
     struct copy_entry last = {.term = 0};

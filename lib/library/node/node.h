@@ -256,8 +256,14 @@ typedef void (*raft_node_done)(void *context, enum raft_reply_status status, raf
 void raft_node_submit(struct raft_node *node, struct raft_span command, raft_node_done done,
                       void *context);
 
-/* Submits a command with a client's name (sessions.h; seq is not 0). A command that already ran
- * gets its former answer. A command that is still pending gets "busy". */
+/* Submits a command with a client's name (sessions.h; seq is not 0), which makes it safe to retry.
+ * A command that already ran gets its former answer. A command that is still pending gets "busy".
+ * RAFT_REPLY_EXPIRED means that this attempt will not run, although an earlier one may have. A
+ * client's first command gets its name like this:
+ *
+ *     raft_node_status(node, &status);
+ *     struct raft_session_name name = {.seq = 1, .known = status.core.commit};
+ *     memcpy(name.client, sixteen_random_bytes, sizeof name.client); */
 void raft_node_submit_as(struct raft_node *node, const struct raft_session_name *name,
                          struct raft_span command, raft_node_done done, void *context);
 

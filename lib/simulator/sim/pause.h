@@ -102,8 +102,9 @@ uint32_t raft_sim_timers(struct raft_sim *sim, raft_id id,
 bool raft_sim_timer_pause(struct raft_sim *sim, raft_id id, const char *name);
 bool raft_sim_timer_resume(struct raft_sim *sim, raft_id id, const char *name);
 
-/* Crashes a node and empties its disk. raft_sim_start() starts it again, and the leader sends it
- * the whole log. Turns the checkers off, unless disks have ids (options.founding). */
+/* Crashes a node and empties its disk; delete your app's own files too. raft_sim_start() starts it
+ * again, and the leader sends it the whole log. Turns the checkers off, unless disks have ids
+ * (options.founding). */
 void raft_sim_wipe(struct raft_sim *sim, raft_id id);
 
 #endif

@@ -85,7 +85,7 @@ const char *raft_sim_founding_name(enum raft_sim_founding founding);
 
 struct raft_sim_workload {
     uint32_t clients;
-    raft_time client_timeout;  /* then a command is sent again */
+    raft_time client_timeout;  /* then a command is sent again; 0 = two election timeouts */
     raft_time client_pause;    /* the longest between two operations; 0 = 20 ms */
     uint32_t unruly_permille;  /* operations given up, sent twice, or followed by a long pause */
     uint32_t roaming_permille; /* operations sent to any node instead of the known leader */
