@@ -8,13 +8,20 @@ load ../docs.bash
 setup() { begin_reading; }
 teardown() { end_reading; }
 
+# Prints the program of raftctl-embed(7), from the packages if those are being tested.
+read_count() {
+  local examples=$ROOT/clusters/embed
+  [[ -z ${MANUAL_PACKAGE-} ]] || examples=$MANUAL_PACKAGE/share/doc/libraftctl-dev/examples
+  cat "$examples/count.c"
+}
+
 @test "page: raftctl-rest(7)" {
   run_page raftctl-rest.7 "$PATIENT"
   assert_output --regexp 'green.*"balance": ?5.*"balance": ?5'
 }
 
 @test "the consumer of raftctl-rest(7) sends a token, takes a binary message, and exits if access is denied" {
-  read_program raftctl-rest.7 "A CONSUMER THAT LOSES NOTHING" > consumer.py
+  cp clusters/consumer.py .
   printf '%s\n' 'app: queue' 'http_token: secret' 'nodes: 1' > token.yaml
   cluster_up -f token.yaml
   raftctl queue create inbox
@@ -28,7 +35,7 @@ teardown() { end_reading; }
 }
 
 @test "the consumer of raftctl-rest(7) loses no message if it crashes before its work" {
-  read_program raftctl-rest.7 "A CONSUMER THAT LOSES NOTHING" > consumer.py
+  cp clusters/consumer.py .
   cluster_up 3 --app queue
   raftctl queue create inbox
   for message in one two three; do raftctl queue put inbox $message; done
@@ -74,9 +81,10 @@ teardown() { end_reading; }
 
 @test "page: raftctl-embed(7), and the recovery of its data" {
   install_libraries
-  read_program raftctl-embed.7 "Write the program" | shorten 's/\.cluster =/.election_ms = 2000, &/; s/10000/60000/' > count.c
+  read_count | shorten 's/\.cluster =/.election_ms = 2000, &/; s/10000/60000/' > count.c
   run_page raftctl-embed.7
   assert_line "ok: 2"
+  assert_output --partial '{"healthy":true}'
   assert_line --partial "backup of n2 up to entry"
   wait "$two" "$three" || true
 
@@ -87,9 +95,29 @@ teardown() { end_reading; }
   assert_output 'ok: 3'
 }
 
+@test "the excerpts of raftctl-embed(7) are lines of its program" {
+  read_count | sed 's/^ *//' > program
+  read_program raftctl-embed.7 "Write the program" all | sed 's/^ *//; /^\.\.\.$/d' > excerpts
+  assert [ -s excerpts ]
+  run -1 grep -vxFf program excerpts
+}
+
+@test "the commands of raftctl-embed(7) install a library with which its program runs" {
+  local build=${RAFTCTL_BIN%/bin/*}
+  [[ -r $build/cmake_install.cmake ]] || skip "no build folder around $RAFTCTL_BIN"
+  mkdir bin
+  ln -s "$RAFTCTL_BIN" bin
+  ln -s "$build" build
+  read_count > count.c
+  type_commands "$(read_program raftctl-embed.7 "Get the library" && shell_blocks raftctl-embed.7 | grep '^cc count')"
+  assert_equal "$(command -v raftctl)" ~/raftctl/bin/raftctl
+  run -1 ./count
+  assert_output --regexp '^count: '
+}
+
 @test "the program of raftctl-embed(7) needs a key, and two empty nodes form no cluster" {
   install_libraries
-  read_program raftctl-embed.7 "Write the program" | sed 's/10000/3000/' > count.c
+  read_count | sed 's/10000/3000/' > count.c
   type_commands "$(shell_blocks raftctl-embed.7 | grep '^cc count\|^members=' | move_ports)"
   run -1 ./count 2 two "$members" inc
   assert_output --partial key
@@ -102,7 +130,7 @@ teardown() { end_reading; }
 
 @test "the bats tests of raftctl-embed(7) pass" {
   install_libraries
-  read_program raftctl-embed.7 "Write the program" > count.c
+  read_count > count.c
   type_commands "$(shell_blocks raftctl-embed.7 | grep '^cc count')"
   read_program raftctl-embed.7 "Test it" > count.bats
   run -0 bats count.bats

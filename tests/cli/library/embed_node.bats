@@ -67,53 +67,8 @@ say() {
   exec {socket}>&-
 }
 
-@test "embed: the functions of A LARGE STATE in raftctl-node(3) bring a state over a restart" {
-  read_program raftctl-node.3 "A LARGE STATE" > large.c
-  cat >> large.c << 'C'
-#include <stdio.h>
-static void query(void *context, const void *question, size_t bytes, struct raftctl_output *answer)
-{
-    (void)context, (void)question, (void)bytes;
-    raftctl_write(answer, &state.count, sizeof state.count);
-}
-static void apply(void *context, uint64_t index, const void *command, size_t bytes, struct raftctl_output *result)
-{
-    (void)index;
-    state.records = realloc(state.records, state.count * sizeof(struct record) + bytes);
-    memcpy(&state.records[state.count], command, bytes);
-    state.count += bytes / sizeof(struct record);
-    query(context, NULL, 0, result);
-}
-static int note_restore(void *context, const void *image, size_t bytes)
-{
-    printf("restored, ");
-    return restore(context, image, bytes);
-}
-int main(int argc, char **argv)
-{
-    static struct record many[1000];
-    char why[256];
-    size_t count = 0;
-    struct raftctl_config config = {.size = sizeof config, .cluster = "large", .id = 1, .directory = argv[1],
-        .members = argv[argc - 1], .key_file = "key", .apply = apply, .query = query, .snapshot_piece = snapshot_piece,
-        .load_piece = load_piece, .restore = note_restore};
-    struct raftctl_node *node = raftctl_open(&config, why, sizeof why);
-    if (node == NULL)
-        return puts(why), 1;
-    for (int i = 0; i <= 20;) { /* The first command adds nothing. 16 MiB make a snapshot due. */
-        size_t bytes = sizeof count;
-        enum raftctl_error error = raftctl_call(node, many, i == 0 ? 1 : sizeof many, 60000, &count, &bytes);
-        if (error != RAFTCTL_OK && error != RAFTCTL_UNKNOWN && error != RAFTCTL_BUSY && error != RAFTCTL_NO_LEADER)
-            return puts(raftctl_error_text(error)), 1;
-        if (error == RAFTCTL_OK && i++ == 0)
-            printf("from %zu to ", count);
-    }
-    raftctl_close(node);
-    printf("%zu\n", count);
-}
-C
-  # shellcheck disable=SC2046 # words are what pkg-config prints
-  "$compiler" -Wall -Wextra -Werror large.c -o large $(pkg-config --cflags --libs raftctl-node)
+@test "embed: large.c brings its state over a restart in pieces" {
+  compile clusters/embed/large -std=gnu23
   local count=0
   for _ in {1..20}; do # A port may be in use, and a snapshot may not be stored before the end.
     run ./large "$RAFTCTL_HOME/large" "1=127.0.0.1:$((16000 - RANDOM % 6000))"
@@ -337,13 +292,26 @@ run_grown() {
   assert_output "it was read"
 }
 
-@test "embed: the manual page names each function, field and error of the short interface" {
+@test "embed: the manual page names each function of the short interface" {
   local names
+  names=$(sed -n 's/^function \(.*\): .*/\1/p' "$root/lib/library/embed/interface.txt")
+  assert [ "$(wc -l <<< "$names")" -ge 20 ]
+  for name in $names; do
+    grep -qw "$name" "$root/man/raftctl-node.3.md" || fail "raftctl-node(3) lacks $name"
+  done
+}
+
+@test "embed: the header describes each function, field and error of the short interface" {
+  local names described
   names=$(sed -n 's/^function \(.*\): .*/\1/p; s/^enum \(.*\) = .*/\1/p; s/^struct .* //p' "$root/lib/library/embed/interface.txt" |
     grep -v '^reserved')
   assert [ "$(wc -l <<< "$names")" -ge 50 ]
+
+  # A declaration is described by a comment on its line, or by one above it in its paragraph.
+  described=$(awk '/^$/ { has_comment = 0 } /^ *\/\*/ { has_comment = 1 } /^ *\/?\*/ { next }
+    has_comment || /\/\*/ { sub(/\/\*.*/, ""); print }' "$root/lib/library/embed/raftctl_node.h")
   for name in $names; do
-    grep -qw "$name" "$root/man/raftctl-node.3.md" || fail "raftctl-node(3) lacks $name"
+    grep -qE "\b$name([;()[]| =)" <<< "$described" || fail "raftctl_node.h does not describe $name"
   done
 }
 

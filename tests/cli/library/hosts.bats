@@ -497,3 +497,44 @@ lists_voters() { [[ $(on 0 raftctl member ls | awk '/^n.* voter(, leader)? / { p
   until_true is_voter 2
   check_writes 1 2 4
 }
+
+# deploy_count HOST: installs the program of raftctl-embed(7) and its library, and starts its service.
+deploy_count() {
+  local page=raftctl-embed.7 own=$DIR/$1
+  mkdir "$own/programs"
+  cp "$PROGRAMS"/../libraftctl-node.so.* "$own/programs"
+  cp "$DIR"/0/home/{count,key} "$own/home"
+  read_program $page "Deploy three nodes" 2 | sed "s/HTTP=10.9.0.1/HTTP=10.9.0.$1/; s/count 1 /count $1 /" > "$own/home/count.service"
+  read_program $page "Deploy three nodes" 3 > "$own/home/commands"
+
+  on "$1" mount --bind "$own/programs" /usr/local/bin
+  on "$1" env HTTP_TOKEN=secret bash -eu commands
+}
+
+count_is_healthy() { on 0 curl -s -f -m 2 -H "Authorization: Bearer secret" "${ADDRESS[$1]}:8100/health"; }
+
+@test "hosts: the service of raftctl-embed(7) starts, gets over a lost disk, and is restored from its backup" {
+  local host
+  [[ -r $PROGRAMS/../libraftctl-node.so ]] || skip "no build folder around $RAFTCTL_BIN"
+  # shellcheck disable=SC2016,SC2046 # The loader expands $ORIGIN, and the sanitizers' options are words.
+  cc "$CHECKOUT/clusters/embed/count.c" -o "$DIR/0/home/count" "-I$CHECKOUT/lib/library/embed" "-L$PROGRAMS/.." \
+    -lraftctl-node '-Wl,-rpath,$ORIGIN' $(sed -n 's/^Libs:.*-lraftctl-node//p' "$PROGRAMS/../raftctl-node.pc")
+  on 0 bash -ec "$(read_program raftctl-embed.7 "Deploy three nodes" | grep 'urandom > key')"
+  for host in 1 2 3; do deploy_count "$host"; done
+  for host in 1 2 3; do until_true count_is_healthy "$host"; done
+  run -22 on 0 curl -s -f 10.9.0.1:8100/health
+
+  on 3 systemctl stop count
+  on 3 rm -r /var/lib/count
+  on 3 systemctl start count
+  until_true count_is_healthy 3
+  until_true on 3 raftnode --data /var/lib/count --backup /var/lib/count.backup
+
+  for host in 1 2 3; do on "$host" sh -c 'systemctl stop count && mv /var/lib/count /var/lib/former'; done
+  on 3 raftnode --id 3 --data /var/lib/count/log --recover /var/lib/count.backup
+  on 3 chown -R count: /var/lib/count
+  for host in 3 1 2; do
+    on "$host" systemctl start count
+    until_true count_is_healthy "$host"
+  done
+}
