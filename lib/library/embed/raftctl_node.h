@@ -18,10 +18,10 @@
  * timing, transport, key and HTTP address from raftctl instead of from its configuration.
  *
  * The callbacks never run at the same time, so the app's state needs no lock. During raftctl_open
- * they run on the caller's thread, and afterwards on one thread of the node, so that state cannot
- * be thread-local. A running callback delays heartbeats. It must therefore return in much less than
- * election_ms, and must not call the functions that wait. The log, `raftctl events` and
- * `raftctl timeline` report slow callbacks.
+ * they run on the caller's thread, and afterwards on one thread of the node (see any_thread), so
+ * the state cannot be thread-local. A running callback delays heartbeats. It must therefore return
+ * in much less than election_ms, and must not call the functions that wait. The log,
+ * `raftctl events` and `raftctl timeline` report slow callbacks.
  *
  * Never return from a callback that has failed as if it had succeeded, because the node would take
  * an incomplete state or snapshot for a good one. Each callback says how it reports a failure.
@@ -70,8 +70,8 @@ enum raftctl_change {
      * commands yet. To wait for them, call raftctl_query with any question: the state is current
      * when its done receives RAFTCTL_OK. */
     RAFTCTL_LEADER_CHANGED = 1,
-    /* 0. Reported at the start, and when a member is added, removed or promoted; see
-     *    raftctl_list_members. */
+    /* Always 0. This is reported at the start, and when a member is added, removed or promoted; see
+     * raftctl_list_members. */
     RAFTCTL_MEMBERS_CHANGED = 2,
     /* This node, which is no longer a member. Close it from a different thread. */
     RAFTCTL_REMOVED = 3,
