@@ -219,8 +219,7 @@ static void measure_rarities(struct manual_search *search)
 /* These sections only point to others. */
 static bool is_signpost(const struct manual_section *section)
 {
-    return strcmp(section->heading, "Contents") == 0 || strcmp(section->heading, "See also") == 0 ||
-           strcmp(section->heading, "The next page") == 0;
+    return strcmp(section->heading, "Contents") == 0 || strcmp(section->heading, "See also") == 0;
 }
 
 static double saturate(double count, size_t length)
