@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Records the pictures of the README (dashboard.svg, report.png) and the manual (dashboard-80x24.svg).
+"""Records the pictures of the README (dashboard.svg) and the manual (dashboard-80x24.svg, report.png).
 
 Starts a cluster of five nodes under load, opens the dashboard in tmux, writes an entry, and kills the leader.
 Each screen becomes one frame of an animated SVG. Needs tmux, Chromium, pngquant and a built raftctl:
@@ -209,7 +209,7 @@ def take_screenshot(folder, name, size):
 def save_dashboard(raftctl, folder):
     os.environ['RAFTCTL_CLUSTER'] = 'demo'
     frames, small = record(raftctl, folder)
-    take_screenshot(folder, 'report', '1120,865')
+    take_screenshot(folder, 'report', '1120,665')
     still = next(i for i, (screen, _) in enumerate(frames) if STILL in '\n'.join(screen))
     for name, picture in ('dashboard', draw(frames, COLUMNS, still)), ('dashboard-80x24', draw([(small, 1)], 80, 0)):
         with open(f'{PICTURES}/{name}.svg', 'w', encoding='utf-8') as file:
