@@ -442,6 +442,7 @@ const struct raft_node_kind server_kind = {
     .submit = submit,
     .status = read_status,
     .timeout = traffic_find_timeout,
+    .count = wire_count,
     .timer_name = adapter_name_timer,
     .is_unregistered = is_unregistered,
     .wait = find_wait,

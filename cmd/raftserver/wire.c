@@ -11,7 +11,8 @@
  *
  * The text of a packet has the name of its type (dialect/message.h) and a NUL byte. Four numbers of
  * 8 bytes follow: the id of the connection, reply_to + 1, and the offset and length of the protocol
- * buffer in the rest. The rest is the bytes for the connection.
+ * buffer in the rest. The rest is the bytes for the connection. The report of a message that takes
+ * the relay's shortcut has the sender and the id of the packet, in 8 bytes each, and then its text.
  */
 #include "wire.h"
 
@@ -40,6 +41,7 @@ enum { LATE_MS = 250, HIGHER_TERM_MS = 50 };
 enum { SILENT_HEARTBEATS = 3 }; /* etcd's election timeout spans at least five */
 enum { PROBED_MS = 50 };        /* how long the passing of time may leave `probed` unchanged */
 enum { LOOK_MS = 200 };         /* between two looks for the marker; each verdict looks too */
+enum { REPORT_HEAD_BYTES = 16 };
 
 struct wire_link {
     struct raft_etcd_flow flow;
@@ -63,9 +65,10 @@ static struct {
     uint64_t looked_ms;  /* when a poll last looked for the marker */
     raft_index commit;   /* the highest one that was shown while messages gave the facts */
     uint32_t unknown;    /* the fields that messages did not show (raft/known.h), or 0 */
-    struct raft_node_status probed; /* as the probes showed it at `probed_ms` */
-    uint64_t probed_ms;             /* 0 = it is outdated */
-    bool knows_voters;              /* etcd has listed the nodes as its voters */
+    struct raft_node_status probed;       /* as the probes showed it at `probed_ms` */
+    uint64_t probed_ms;                   /* 0 = it is outdated */
+    bool knows_voters;                    /* etcd has listed the nodes as its voters */
+    struct raft_comms_counters shortcuts; /* the messages that were no packets */
 } wire;
 
 /* The first verdict that has counted a majority before that. etcd lists its voters only after an
@@ -207,6 +210,27 @@ static void give_to_facts(struct raft_etcd_message *message)
     raft_etcd_tell(adapter.common.facts, message, probes.has_wire_facts, adapter.common.now);
 }
 
+/* Returns whether the message has reached the other etcd without a packet. */
+static bool take_shortcut(const struct wire_link *link, const struct raft_etcd_message *message,
+                          struct raft_span bytes, struct raft_span report)
+{
+    /* An election is recorded with the exact time at which each of its messages has arrived. */
+    enum raft_message_type type = message->common.meaning.type;
+    if (type == RAFT_MESSAGE_VOTE || type == RAFT_MESSAGE_VOTE_REPLY ||
+        type == RAFT_MESSAGE_TIMEOUT_NOW) {
+        raft_relay_close_shortcut(link->connection, wire.id);
+        return false;
+    }
+
+    if (!raft_relay_take_shortcut(link->connection, wire.id, bytes, report)) {
+        return false;
+    }
+
+    wire.shortcuts.sent++;
+    wire.shortcuts.bytes_sent += report.bytes;
+    return true;
+}
+
 /* Gets the next bytes that our etcd sends. If they are a message, they leave as a packet; `buffer`
  * is its protocol buffer within `bytes`. Other bytes (message nullptr) go through the relay. */
 static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_message *message,
@@ -232,7 +256,9 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     give_to_facts(message);
 
     const struct raft_program_message *common = &message->common;
-    uint8_t *text = raft_malloc(sizeof common->type + 4 * sizeof(uint64_t) + bytes.bytes);
+    uint8_t *report =
+        raft_malloc(REPORT_HEAD_BYTES + sizeof common->type + 4 * sizeof(uint64_t) + bytes.bytes);
+    uint8_t *text = raft_bytes_put(raft_bytes_put(report, common->from, 8), wire.id, 8);
     uint8_t *at =
         raft_bytes_put_span(text, (struct raft_span){common->type, strlen(common->type) + 1});
     at = raft_bytes_put(at, raft_relay_id(link->connection), 8);
@@ -240,11 +266,13 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     at = raft_bytes_put(at, (uint64_t)((const char *)buffer.data - (const char *)bytes.data), 8);
     at = raft_bytes_put_span(raft_bytes_put(at, buffer.bytes, 8), bytes);
 
-    struct raft_packet packet = {
-        .kind = RAFT_PACKET_LINE, .from = common->from, .to = common->to, .id = wire.id};
-    packet.line = (struct raft_line){raft_program_shown(common), {text, (size_t)(at - text)}};
-    raft_comms_send(adapter.common.comms, &packet, &(struct raft_address){0});
-    free(text);
+    if (!take_shortcut(link, message, bytes, (struct raft_span){report, (size_t)(at - report)})) {
+        struct raft_packet packet = {
+            .kind = RAFT_PACKET_LINE, .from = common->from, .to = common->to, .id = wire.id};
+        packet.line = (struct raft_line){raft_program_shown(common), {text, (size_t)(at - text)}};
+        raft_comms_send(adapter.common.comms, &packet, &(struct raft_address){0});
+    }
+    free(report);
 }
 
 /* Decodes a packet into *message, which the caller must finish. Returns the bytes for the
@@ -291,6 +319,7 @@ void wire_receive(const struct raft_packet *packet)
         return;
     }
 
+    raft_relay_read_reports(server.relay); /* They are older than this packet. */
     struct raft_span bytes = read_packet(packet, &id, &message);
     struct raft_relay_connection *connection = raft_relay_find(server.relay, id);
 
@@ -302,7 +331,8 @@ void wire_receive(const struct raft_packet *packet)
     bool awaits_head = link != nullptr && link->is_opener && link->flow.request[0] == 0;
     bool is_open = link != nullptr && !link->is_uploading && !awaits_head;
     bool is_old_proposal = is_open && is_proposal && packet->id <= link->proposal;
-    if (bytes.bytes > 0 && is_open && !is_old_proposal && raft_relay_answer(connection, bytes)) {
+    if (bytes.bytes > 0 && is_open && !is_old_proposal &&
+        raft_relay_deliver(connection, packet->id, bytes)) {
         if (is_proposal) {
             link->proposal = packet->id;
         }
@@ -310,6 +340,37 @@ void wire_receive(const struct raft_packet *packet)
     }
 
     raft_program_message_finish(&message.common);
+}
+
+/* Gives the facts a message that our etcd already has. */
+static void take_report(struct raft_span report)
+{
+    struct raft_reader reader = {.next = report.data, .left = report.bytes};
+    struct raft_packet packet = {.kind = RAFT_PACKET_LINE, .to = adapter.common.id};
+    packet.from = (raft_id)raft_reader_number(&reader, 8);
+    packet.id = raft_reader_number(&reader, 8);
+    packet.line.text = (struct raft_span){reader.next, reader.left};
+    if (reader.bad || !wire.is_running) {
+        return;
+    }
+
+    wire.shortcuts.received++;
+    wire.shortcuts.bytes_received += report.bytes;
+
+    struct raft_etcd_message message;
+    if (read_packet(&packet, &(uint64_t){0}, &message).bytes > 0) {
+        give_to_facts(&message);
+    }
+    raft_program_message_finish(&message.common);
+}
+
+void wire_count(const struct raft_node *node, struct raft_comms_counters *counters)
+{
+    (void)node;
+    counters->sent += wire.shortcuts.sent;
+    counters->received += wire.shortcuts.received;
+    counters->bytes_sent += wire.shortcuts.bytes_sent;
+    counters->bytes_received += wire.shortcuts.bytes_received;
 }
 
 /* -- connections ------------------------------------------------------------------------------- */
@@ -429,8 +490,11 @@ static void close_link(void *state)
 
 const struct raft_relay_decoder *wire_open(void)
 {
-    static const struct raft_relay_decoder decoder = {
-        .open = open_link, .sent = take_sent, .received = take_received, .close = close_link};
+    static const struct raft_relay_decoder decoder = {.open = open_link,
+                                                      .sent = take_sent,
+                                                      .received = take_received,
+                                                      .close = close_link,
+                                                      .reported = take_report};
     wire.id = (uint64_t)adapter.common.request_id; /* The ids differ from earlier ones. */
     probes.has_wire_facts = probes.recipe.is_etcd && server.parts->spec.founders_count > 1;
     return probes.recipe.is_etcd ? &decoder : nullptr;
@@ -481,6 +545,10 @@ void wire_start(void)
 
 void wire_stop(void)
 {
+    if (wire.is_running) {
+        raft_relay_read_reports(server.relay);
+    }
+
     if (deferred.text[0] != 0 && !wire.knows_voters) {
         stop_rules("a majority was in doubt, and its voters were never listed");
     }

@@ -2,7 +2,8 @@
  *
  * `wire: etcd`: each Raft message of etcd leaves its connection at the sender, and travels as a
  * packet like that of a user's own program. So faults, breakpoints and rules apply to it. The
- * receiver writes it to the same connection.
+ * receiver writes it to the same connection. While nothing needs a packet, the sender writes the
+ * message there itself, and the receiver decodes a copy (relay/shortcuts.c).
  */
 #ifndef RAFTSERVER_WIRE_H
 #define RAFTSERVER_WIRE_H
@@ -25,6 +26,7 @@ void wire_start(void);
 void wire_stop(void);
 void wire_poll(void);
 void wire_receive(const struct raft_packet *packet);
+void wire_count(const struct raft_node *node, struct raft_comms_counters *counters);
 void wire_explain(const struct raft_node *node, struct raft_packet *packet);
 uint32_t wire_tail(const struct raft_node *node, raft_index first, raft_index last,
                    struct raft_entry *entries, uint32_t entries_max);

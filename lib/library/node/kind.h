@@ -55,6 +55,8 @@ struct raft_node_kind {
      * and that of peers comes from status. */
     raft_time (*deadline)(const struct raft_node *node);
     raft_time (*timeout)(const struct raft_node *node); /* of elections, if it is measured */
+    /* Adds the messages that have not passed the comms. */
+    void (*count)(const struct raft_node *node, struct raft_comms_counters *counters);
     uint32_t (*peers)(const struct raft_node *node, struct raft_peer_status *peers);
     uint32_t (*tail)(const struct raft_node *node, raft_index first, raft_index last,
                      struct raft_entry *entries, uint32_t entries_max);

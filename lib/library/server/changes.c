@@ -9,8 +9,7 @@
  * changes then have is_late, which tells readers that the table is behind the log. The flag is
  * cleared when the quota allows RESUME_QUOTA records again.
  */
-#include <sys/param.h>
-
+#include "base/quota.h"
 #include "raft/config.h"
 #include "raft/known.h"
 #include "server/internal.h"
@@ -19,23 +18,10 @@
 enum { BURST = 400, RESUME_QUOTA = 20, REFILL_US = 1000000 / 40 };
 enum { KEPT_ENTRIES = 64 }; /* A node that starts shows the terms of so many of its entries. */
 
-/* Each use moves *used_until ahead by one interval. The quota is used up while that time is `burst`
- * intervals ahead of now. */
-bool raft_server_take_quota(raft_time *used_until, raft_time now, raft_time burst,
-                            raft_time interval)
-{
-    *used_until = MAX(*used_until, now);
-    bool is_allowed = *used_until - now < burst * interval;
-    if (is_allowed) {
-        *used_until += interval;
-    }
-    return is_allowed;
-}
-
 /* Takes one from the quota; false: it is used up. */
 static bool take_quota(struct raft_server *server)
 {
-    return raft_server_take_quota(&server->changes.used_until, server->now, BURST, REFILL_US);
+    return raft_quota_take(&server->changes.used_until, server->now, BURST, REFILL_US);
 }
 
 /* -- the log ------------------------------------------------------------------------------------*/

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/quota.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "node/digest.h"
@@ -47,8 +48,8 @@ void raft_server_report_slow(struct raft_server *server)
     server->slow.ms = 0;
 
     bool is_severe = slow.ms * US_PER_MS >= server->options.node.core.election_timeout / 2;
-    if (!is_severe && !raft_server_take_quota(&server->slow_used_until, server->now, SLOW_BURST,
-                                              SLOW_INTERVAL_US)) {
+    if (!is_severe &&
+        !raft_quota_take(&server->slow_used_until, server->now, SLOW_BURST, SLOW_INTERVAL_US)) {
         return;
     }
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/quota.h"
 #include "base/stderr.h"
 #include "comms/datagram.h"
 #include "comms/endpoint.h"
@@ -148,8 +149,8 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
 static bool try_use_quota(struct raft_server_publisher *publisher, enum raft_substate substate)
 {
     return !raft_shm_is_routine(substate) ||
-           raft_server_take_quota(&publisher->quota_used_until[substate],
-                                  raft_shm_now(publisher->shm), ROUTINE_BURST, ROUTINE_US);
+           raft_quota_take(&publisher->quota_used_until[substate], raft_shm_now(publisher->shm),
+                           ROUTINE_BURST, ROUTINE_US);
 }
 
 static void note_substate(void *context, enum raft_substate substate)
@@ -528,6 +529,10 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     raft_node_status(publisher->node, &status);
     raft_comms_counters(publisher->comms, &counters);
     counters.dropped[RAFT_DROP_HELD] += raft_shm_relay_drops(publisher->shm, publisher->slot);
+    if (publisher->node->kind->count != nullptr) {
+        publisher->node->kind->count(publisher->node, &counters);
+    }
+
     bool has_new_drops =
         counters.dropped[RAFT_DROP_VERSION] != record->dropped[RAFT_DROP_VERSION] ||
         counters.dropped[RAFT_DROP_KEY] != record->dropped[RAFT_DROP_KEY];
@@ -568,8 +573,8 @@ static bool must_save_time(struct raft_server_publisher *publisher)
         return false;
     }
 
-    bool is_busy = !raft_server_take_quota(&publisher->progress_used_until, raft_clock_ns() / 1000,
-                                           ROUTINE_BURST, REFRESH_US);
+    bool is_busy = !raft_quota_take(&publisher->progress_used_until, raft_clock_ns() / 1000,
+                                    ROUTINE_BURST, REFRESH_US);
     return is_busy && raft_kinds[raft_shm_kind(publisher->shm)].is_server &&
            !raft_shm_is_gated(publisher->shm, publisher->slot);
 }

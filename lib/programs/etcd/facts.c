@@ -73,6 +73,7 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
     skip_settled(requests, oldest);
 
     struct raft_program_request *found = nullptr;
+    uint64_t number = 0; /* of that request */
     for (uint64_t end = requests->count; end > oldest; end--) {
         if (found != nullptr && (!has_index || end <= requests->settled)) {
             break;
@@ -81,13 +82,21 @@ void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *
         struct raft_program_request *request = find_at(requests, end - 1);
         if ((found == nullptr || !request->is_answered) && is_reply_to(message, request)) {
             found = request;
+            number = end - 1;
         }
     }
 
-    if (found != nullptr) {
-        found->is_answered = true;
-        message->common.reply_to = found->id;
-        message->common.meaning.id = (uint64_t)found->id;
+    if (found == nullptr) {
+        return;
+    }
+
+    found->is_answered = true;
+    message->common.reply_to = found->id;
+    message->common.meaning.id = (uint64_t)found->id;
+
+    /* etcd answers appends in their order, so older ones get no reply any more. */
+    if (has_index) {
+        requests->settled = MAX(requests->settled, number);
     }
 }
 

@@ -310,7 +310,7 @@ static bool run_datagram(struct raft_relay *relay, struct raft_relay_datagram *d
     }
     memcpy(offer.preview, datagram->data,
            offer.bytes < sizeof offer.preview ? offer.bytes : sizeof offer.preview);
-    datagram->is_offered = raft_relay_send_note(relay, to, offer, nullptr);
+    datagram->is_offered = raft_relay_send_note(relay, to, offer, nullptr, 0);
     return datagram->is_offered;
 }
 
@@ -424,7 +424,7 @@ int raft_relay_open_proxy(struct raft_relay *relay, int fd, const struct raft_sh
 static void answer_offer(struct raft_gate_input *input)
 {
     struct offer *offer = (struct offer *)input;
-    (void)raft_relay_send_note(offer->relay, &offer->note.from, offer->note, nullptr);
+    (void)raft_relay_send_note(offer->relay, &offer->note.from, offer->note, nullptr, 0);
     free(offer);
 }
 

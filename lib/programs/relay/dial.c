@@ -52,6 +52,7 @@ static struct raft_relay_connection *add_connection(struct raft_relay *relay,
                                                  .id = id,
                                                  .peer = *peer,
                                                  .opener = -1,
+                                                 .shortcut = {.program = -1, .inbox = -1},
                                                  .local.watch = {note_events, local},
                                                  .remote.watch = {note_events, -1}};
 
@@ -206,14 +207,20 @@ static void hand_over(struct raft_relay_connection *connection, struct far_end d
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair); /* If not, the send fails. */
     }
 
-    const int for_other_relay[] = {far, is_decoded ? pair[1] : connection->local.watch.fd};
+    const int handed[] = {[RAFT_RELAY_LOCAL] = far,
+                          [RAFT_RELAY_REMOTE] = is_decoded ? pair[1] : connection->local.watch.fd,
+                          [RAFT_RELAY_PROGRAM] = connection->local.watch.fd,
+                          [RAFT_RELAY_INBOX] = relay->inbox.sender};
+    bool offers_shortcut = relay->inbox.sender >= 0;
+    size_t count = offers_shortcut ? RAFT_RELAY_HANDED_MAX : RAFT_RELAY_PROGRAM;
     int *remote = is_decoded ? &pair[0] : &far;
 
     /* The connection fails if the dial has failed, if another node has opened the port meanwhile,
      * or if the other relay cannot be told. */
     connection->is_reset = far < 0 || raft_relay_has_moved(relay, &connection->peer) ||
-                           !raft_relay_send_note(relay, &connection->peer, note, for_other_relay);
+                           !raft_relay_send_note(relay, &connection->peer, note, handed, count);
     if (!connection->is_reset) {
+        connection->shortcut.is_offered = offers_shortcut;
         set_remote(connection, *remote, true);
         *remote = -1;
     } else if (errno == EMFILE || errno == ETOOMANYREFS || (is_decoded && pair[0] < 0)) {
@@ -423,13 +430,15 @@ void raft_relay_add_entered(struct raft_relay *relay, const struct raft_relay_ta
 }
 
 void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_note *note,
-                            const int fds[2])
+                            const int fds[RAFT_RELAY_HANDED_MAX])
 {
     raft_relay_read_faults(relay); /* The handshake takes the present delays. */
     struct raft_relay_connection *connection =
-        add_connection(relay, &relay->connections, note->id, &note->from, fds[0]);
+        add_connection(relay, &relay->connections, note->id, &note->from, fds[RAFT_RELAY_LOCAL]);
+    connection->shortcut.program = fds[RAFT_RELAY_PROGRAM];
+    connection->shortcut.inbox = fds[RAFT_RELAY_INBOX];
     connection->is_half_open = note->kind == RAFT_RELAY_HANDSHAKE;
-    set_remote(connection, fds[1], false);
+    set_remote(connection, fds[RAFT_RELAY_REMOTE], false);
 }
 
 /* Returns whether the program has closed its socket. A hang-up alone may be a shutdown(), after

@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "faults/breakpoint.h"
 #include "process/sockets.h"
 #include "relay/relay.h"
 #include "shm/clients.h"
@@ -97,15 +98,25 @@ struct raft_relay_transit {
     uint64_t jitter_draw;
 };
 
+/* The descriptors with which a connection is handed over. The last two offer a shortcut. */
+enum raft_relay_handed {
+    RAFT_RELAY_LOCAL, /* `local` and `remote` of streams.c */
+    RAFT_RELAY_REMOTE,
+    RAFT_RELAY_PROGRAM, /* the opener's own `local` */
+    RAFT_RELAY_INBOX,
+    RAFT_RELAY_HANDED_MAX
+};
+
 struct raft_relay_note {
     enum {
-        RAFT_RELAY_CONNECTION, /* with two descriptors: `local` and `remote` of streams.c */
+        RAFT_RELAY_CONNECTION, /* with the descriptors of enum raft_relay_handed */
         RAFT_RELAY_OFFER,      /* a datagram waits for a frozen node */
         RAFT_RELAY_TAKE,       /* answer to an offer: send the datagram */
         RAFT_RELAY_DROP,       /* answer to an offer: drop the datagram */
         RAFT_RELAY_COPY,       /* the bytes of a datagram follow, for the decoder */
         RAFT_RELAY_DELAYED,    /* the bytes of a datagram follow, which the receiver delays */
-        RAFT_RELAY_HANDSHAKE   /* as CONNECTION, but the receiver connects `local` when it is due */
+        RAFT_RELAY_HANDSHAKE,  /* as CONNECTION, but the receiver connects `local` when it is due */
+        RAFT_RELAY_CONFIRMATION /* a message was written, and later ones may take the shortcut */
     } kind;
     struct raft_relay_target from; /* port: the one that was dialled */
     uint64_t id;
@@ -113,10 +124,23 @@ struct raft_relay_note {
     union {
         char preview[RAFT_RELAY_PREVIEW_BYTES]; /* of an offer */
         struct raft_relay_transit transit;      /* of a delayed datagram */
+        uint64_t confirmed;                     /* the number of that message */
     };
 };
 static_assert(sizeof(struct raft_relay_transit) <= RAFT_RELAY_PREVIEW_BYTES,
               "during a rolling upgrade, a note must have the same size for both relays");
+
+/* The reports of messages that have taken a shortcut to our program (shortcuts.c). */
+struct raft_relay_inbox {
+    struct raft_relay_watch watch; /* its fd is -1 if this relay offers no shortcuts */
+    int sender;                    /* the other end, which the other relays get */
+    uint64_t used_until;           /* of the quota for waking the relay */
+    uint64_t look_at;              /* by raft_clock_ns(); 0 = the next report wakes the relay */
+    bool has_read;                 /* a report, since the previous look */
+    struct raft_breaks breaks;
+    uint64_t breaks_epoch;
+    char report[RAFT_RELAY_DATAGRAM_BYTES];
+};
 
 struct raft_relay {
     struct raft_relay_options options;
@@ -159,6 +183,7 @@ struct raft_relay {
     struct raft_relay_refusal *refusals;   /* of refusals.c */
     struct raft_relay_datagram *datagrams; /* that wait, oldest first */
     struct raft_relay_arrival *arrivals;   /* of arrivals.c, oldest first */
+    struct raft_relay_inbox inbox;
     char buffer[RAFT_RELAY_DATAGRAM_BYTES];
     char copy[RAFT_RELAY_DATAGRAM_BYTES]; /* the bytes after a note */
 };
@@ -281,10 +306,11 @@ int raft_relay_make_listener(const struct raft_relay_call *call, const struct ra
 [[nodiscard]] bool raft_relay_listen(struct raft_relay *relay);
 /* Returns a socket to the relay of this node, or -1. */
 int raft_relay_connect_peer(const struct raft_relay *relay, raft_id node);
-/* Sends a note, with two descriptors or none (nullptr). Returns false if it is lost. */
+/* Sends a note with these descriptors. Returns false if it is lost. */
 [[nodiscard]] bool raft_relay_send_note(struct raft_relay *relay,
                                         const struct raft_relay_target *to,
-                                        struct raft_relay_note note, const int *fds);
+                                        struct raft_relay_note note, const int *fds,
+                                        size_t fds_count);
 /* Whether the relay of this node has read enough notes, so that one more is not lost. */
 bool raft_relay_can_send(const struct raft_relay *relay, const struct raft_relay_target *to);
 void raft_relay_report_too_many(struct raft_relay *relay, raft_id peer);
@@ -317,7 +343,12 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
 int raft_relay_delay_refusal(struct raft_relay *relay, int fd, const struct raft_shm_port *port,
                              int result);
 void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_note *note,
-                            const int fds[2]);
+                            const int fds[RAFT_RELAY_HANDED_MAX]);
+
+/* shortcuts.c */
+void raft_relay_open_inbox(struct raft_relay *relay);
+void raft_relay_run_inbox(struct raft_relay *relay);
+void raft_relay_take_confirmation(struct raft_relay *relay, const struct raft_relay_note *note);
 
 /* streams.c */
 void raft_relay_run_streams(struct raft_relay *relay, bool must_close);

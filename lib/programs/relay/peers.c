@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * The Unix sockets between the relays of a cluster. Each carries "notes" in one direction: a note
- * hands over the two sockets of a TCP connection, offers a datagram, answers such an offer, or has
- * the bytes of a datagram (copies.c, arrivals.c). The sockets have abstract names, so no file is
- * left. Both ends check that they have the same user.
+ * hands over the sockets of a TCP connection, opens a shortcut, offers a datagram, answers such an
+ * offer, or has the bytes of a datagram (copies.c, arrivals.c). The sockets have abstract names, so
+ * no file is left. Both ends check that they have the same user.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -18,7 +18,6 @@
 #include "relay/internal.h"
 
 enum { FD_FLAGS = SOCK_NONBLOCK | SOCK_CLOEXEC };
-enum { CONNECTION_FDS = 2 };
 
 static struct raft_relay_name make_relay_address(const struct raft_relay *relay, raft_id node)
 {
@@ -47,10 +46,10 @@ void raft_relay_report_too_many(struct raft_relay *relay, raft_id peer)
 static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
 {
     struct raft_relay_note note;
-    int fds[CONNECTION_FDS] = {-1, -1};
+    int fds[RAFT_RELAY_HANDED_MAX] = {-1, -1, -1, -1};
     struct iovec parts[] = {{&note, sizeof note}, {relay->copy, sizeof relay->copy}};
     struct raft_descriptors_message message = {
-        .parts = parts, .parts_count = 2, .fds = fds, .fds_max = CONNECTION_FDS};
+        .parts = parts, .parts_count = 2, .fds = fds, .fds_max = RAFT_RELAY_HANDED_MAX};
 
     ssize_t got = raft_descriptors_receive(from->fd, &message, 0);
     if (got < (ssize_t)sizeof note || note.from.slot >= RAFT_NODES_MAX) {
@@ -60,13 +59,13 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
         return false;
     }
 
-    /* Fewer than two descriptors arrive if this process has too many open files. */
+    /* Descriptors are missing if this process has too many open files. */
     bool is_connection = note.kind == RAFT_RELAY_CONNECTION || note.kind == RAFT_RELAY_HANDSHAKE;
-    if (is_connection && fds[1] >= 0) {
+    if (is_connection && fds[RAFT_RELAY_REMOTE] >= 0) {
         raft_relay_take_stream(relay, &note, fds);
     } else if (is_connection) {
-        (void)shutdown(fds[0], SHUT_RDWR); /* The other relay has this socket too. */
-        raft_file_close(&fds[0]);
+        (void)shutdown(fds[RAFT_RELAY_LOCAL], SHUT_RDWR); /* The other relay has this socket too. */
+        raft_file_close(&fds[RAFT_RELAY_LOCAL]);
         raft_relay_report_too_many(relay, note.from.node);
     } else if (note.kind == RAFT_RELAY_COPY) {
         raft_relay_take_copy(relay, &note,
@@ -74,6 +73,8 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
     } else if (note.kind == RAFT_RELAY_DELAYED) {
         raft_relay_take_arrival(relay, &note,
                                 (struct raft_span){relay->copy, (size_t)got - sizeof note});
+    } else if (note.kind == RAFT_RELAY_CONFIRMATION) {
+        raft_relay_take_confirmation(relay, &note);
     } else if (note.kind == RAFT_RELAY_OFFER) {
         raft_relay_take_offer(relay, &note);
     } else {
@@ -157,7 +158,7 @@ int raft_relay_connect_peer(const struct raft_relay *relay, raft_id node)
 }
 
 bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_target *to,
-                          struct raft_relay_note note, const int *fds)
+                          struct raft_relay_note note, const int *fds, size_t fds_count)
 {
     struct raft_relay_watch *peer = &relay->to[to->slot];
     if (peer->fd < 0) {
@@ -170,5 +171,5 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
 
     note.from = (struct raft_relay_target){to->port, relay->options.self, relay->options.slot};
     const struct raft_span data = {&note, sizeof note};
-    return raft_descriptors_send(peer->fd, data, fds, fds != nullptr ? CONNECTION_FDS : 0) > 0;
+    return raft_descriptors_send(peer->fd, data, fds, fds_count) > 0;
 }

@@ -95,6 +95,7 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
     raft_relay_watch(relay, &relay->timer, EPOLLIN);
     relay->acceptor.fd = -1;
     relay->accounts = -1;
+    raft_relay_open_inbox(relay);
 
     /* A client passes SIGCONT on to its program, and calls raft_relay_resume() instead. */
     relay->resumed = (struct raft_relay_watch){on_resumed, -1};
@@ -137,8 +138,9 @@ static void close_relay(struct raft_relay *relay)
     for (uint32_t i = 0; i < RAFT_RELAY_FROM_MAX; i++) {
         raft_file_close(&relay->from[i].fd);
     }
-    int *fds[] = {&relay->listeners[0], &relay->listeners[1], &relay->calls.fd, &relay->timer.fd,
-                  &relay->acceptor.fd,  &relay->resumed.fd,   &relay->epoll};
+    int *fds[] = {&relay->listeners[0], &relay->listeners[1],   &relay->calls.fd,
+                  &relay->timer.fd,     &relay->acceptor.fd,    &relay->resumed.fd,
+                  &relay->epoll,        &relay->inbox.watch.fd, &relay->inbox.sender};
     for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++) {
         raft_file_close(fds[i]);
     }
@@ -185,6 +187,7 @@ static void run_traffic(struct raft_relay *relay)
     raft_relay_run_entrances(relay);
     raft_relay_run_attempts(relay, false);
     raft_relay_run_streams(relay, false);
+    raft_relay_run_inbox(relay);
     raft_relay_run_datagrams(relay);
     raft_relay_run_arrivals(relay, false);
     raft_relay_run_refusals(relay, false);

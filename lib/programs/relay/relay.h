@@ -20,7 +20,7 @@
  *
  * calls.c makes the calls, ports.c knows the owners, dial.c opens connections, streams.c carries
  * flows, datagrams.c and arrivals.c datagrams, and peers.c has the sockets between the relays.
- * missed.c and overlaps.c find what cannot be cut.
+ * missed.c and overlaps.c find what cannot be cut. shortcuts.c speeds up decoded messages.
  *
  * A node of an application, or of a cluster that it needs, is a client of the other cluster's
  * nodes. A process has only one source of socket calls, so its relay passes those calls to an
@@ -59,6 +59,9 @@ struct raft_relay_decoder {
     void (*close)(void *state);
     /* Gets a sent datagram before the faults, and a received one after them. May be nullptr. */
     void (*datagram)(const struct raft_relay_copy *copy);
+    /* Gets the report of a message that has taken a shortcut to the program. nullptr = this relay
+     * offers no shortcuts. */
+    void (*reported)(struct raft_span report);
     /* The relay forwards all bytes itself. `sent` also gets those of a connection that a cut keeps
      * from being dialled. */
     bool only_reads;
@@ -168,9 +171,21 @@ uint32_t raft_relay_count_ports(const struct raft_relay *relay);
 
 /* For a decoder. Sends bytes to the peer; faults and its gate apply to them. */
 void raft_relay_forward(struct raft_relay_connection *connection, struct raft_span bytes);
-/* For a decoder. Gives bytes to our own program at once, as if the peer had sent them. Returns
- * false, and gives nothing, if 4 MiB wait for the program. */
-bool raft_relay_answer(struct raft_relay_connection *connection, struct raft_span bytes);
+/* For a decoder that carries messages by itself, and gives them rising numbers. Writes a message
+ * straight to the peer's program, and leaves the report for the peer's decoder. Returns false if
+ * the decoder must carry the message. */
+[[nodiscard]] bool raft_relay_take_shortcut(struct raft_relay_connection *connection,
+                                            uint64_t number, struct raft_span bytes,
+                                            struct raft_span report);
+/* For such a decoder. Announces a message that it carries without having tried the shortcut. */
+void raft_relay_close_shortcut(struct raft_relay_connection *connection, uint64_t number);
+/* For such a decoder. Gives a message that it has carried to our own program. Returns false, and
+ * gives nothing, if too much waits for the program. */
+bool raft_relay_deliver(struct raft_relay_connection *connection, uint64_t number,
+                        struct raft_span bytes);
+/* For such a decoder. Gives it the reports that wait. The relay does so before `sent` and
+ * `received`, and at most 50 ms after a report was left. */
+void raft_relay_read_reports(struct raft_relay *relay);
 /* For a decoder. Breaks the connection in the next poll. */
 void raft_relay_reset(struct raft_relay_connection *connection);
 /* For a decoder. Whether a cut stops the bytes from our program to the peer. */

@@ -159,6 +159,7 @@ static void deliver_piece(struct raft_gate_input *input)
     struct raft_relay_connection *connection = piece->connection;
     const struct raft_span bytes = {piece->data, piece->bytes};
     if (connection->decoding != nullptr && bytes.bytes > 0) {
+        raft_relay_read_reports(connection->relay);
         connection->relay->options.decoder->received(connection->decoding, bytes);
     }
 
@@ -397,6 +398,7 @@ static void read_from_program(struct raft_relay *relay, struct raft_relay_connec
         connection->remote.must_end = got == 0;
         bool is_decoded = connection->decoding != nullptr && got > 0;
         if (is_decoded) {
+            raft_relay_read_reports(relay); /* The bytes may be the reply to such a message. */
             relay->options.decoder->sent(connection->decoding, bytes);
         }
 
@@ -441,7 +443,7 @@ void *raft_relay_state(const struct raft_relay_connection *connection)
     return connection->decoding;
 }
 
-static struct raft_relay_connection *find_known(const struct raft_relay *relay, uint64_t id)
+struct raft_relay_connection *raft_relay_find_known(const struct raft_relay *relay, uint64_t id)
 {
     struct raft_relay_connection *connection = relay->connections;
     while (connection != nullptr && (connection->id != id || connection->is_reset)) {
@@ -452,10 +454,10 @@ static struct raft_relay_connection *find_known(const struct raft_relay *relay, 
 
 struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t id)
 {
-    if (find_known(relay, id) == nullptr) {
+    if (raft_relay_find_known(relay, id) == nullptr) {
         raft_relay_read_notes(relay); /* Another relay may just have handed it over. */
     }
-    return find_known(relay, id);
+    return raft_relay_find_known(relay, id);
 }
 
 /* -- all connections --------------------------------------------------------------------------- */
@@ -585,6 +587,7 @@ static void close_connection(struct raft_relay *relay, struct raft_relay_connect
         free(piece);
     }
 
+    raft_relay_end_shortcut(connection);
     raft_relay_unwatch(relay, &connection->local.watch);
     raft_relay_unwatch(relay, &connection->remote.watch);
     raft_file_close(&connection->opener);

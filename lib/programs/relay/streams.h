@@ -34,6 +34,16 @@ struct raft_relay_dialling {
     uid_t user;
 };
 
+/* See shortcuts.c. The numbers are those of the decoder's messages. */
+struct raft_relay_shortcut {
+    int program, inbox; /* of the other relay; -1 = it has offered no shortcut */
+    bool is_open;
+    uint64_t awaited; /* our newest message that has taken the normal way */
+    bool is_offered;  /* by this relay */
+    uint64_t
+        confirmed; /* the peer may have taken the shortcut since this message; 0 = it has not */
+};
+
 struct raft_relay_connection {
     struct raft_relay *relay;
     struct raft_relay_connection *next;
@@ -59,6 +69,7 @@ struct raft_relay_connection {
     bool has_entered; /* the client has connected to an entrance, so there is no `opener` */
     bool is_refused;  /* by the peer; the reset is on its way */
     bool is_reset;
+    struct raft_relay_shortcut shortcut;
     struct raft_relay_loss loss; /* as it is set on the socket */
     bool has_lost_peer;          /* the node has lost its power, and with it this connection */
 };
@@ -73,6 +84,16 @@ raft_time raft_relay_measure_handshake(const struct raft_relay_connection *conne
 
 /* Returns the present value for its field `faults`. */
 uint64_t raft_relay_find_faults(const struct raft_relay_connection *connection);
+
+/* As raft_relay_find(), but reads no notes. */
+struct raft_relay_connection *raft_relay_find_known(const struct raft_relay *relay, uint64_t id);
+
+/* Gives bytes to our own program at once, as if the peer had sent them. Returns false, and gives
+ * nothing, if 4 MiB wait for the program. */
+bool raft_relay_answer(struct raft_relay_connection *connection, struct raft_span bytes);
+
+/* Call it before a connection is closed. */
+void raft_relay_end_shortcut(struct raft_relay_connection *connection);
 
 /* Sends a TCP reset, and discards what the socket has not delivered. */
 void raft_relay_send_reset(int fd);

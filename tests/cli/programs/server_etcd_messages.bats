@@ -264,3 +264,19 @@ up_with_failing_etcd() {
   run ! raftctl assert converged
   slay $!
 }
+
+@test "etcd: under load, a breakpoint stops the next append, and the rules have seen all earlier ones" {
+  require_pidfd_getfd
+  cluster_up 3 --like etcd
+  "$RAFTCTL_BIN" load &> /dev/null 3>&- &
+  wait_for commit+200
+  raftctl break add before-process --type append --once
+  wait_for break
+  raftctl held | grep -E 'AppendEntries from n[123]'
+  raftctl continue
+  wait_for commit+50
+  slay $!
+
+  wait_for converged
+  raftctl check | grep -E '^log_matching +ok'
+}

@@ -404,12 +404,16 @@ static void a_raftnode_must_name_itself(void **state)
 #define SPAN(text) ((struct raft_span){text, sizeof text - 1})
 #define POST(message)                                                                              \
     "POST /raft HTTP/1.1\r\nX-Server-Version: 3.4.1\r\nContent-Length: 8\r\n\r\n" message
-#define VOTE     POST("\x08\x05\x10\x02\x18\x01\x20\x07") /* of term 7 */
-#define PROPOSAL POST("\x08\x02\x10\x02\x18\x01\x20\x07")
+#define VOTE      POST("\x08\x05\x10\x02\x18\x01\x20\x07") /* of term 7 */
+#define HEARTBEAT POST("\x08\x08\x10\x02\x18\x01\x20\x09") /* of term 9 */
+#define PROPOSAL  POST("\x08\x02\x10\x02\x18\x01\x20\x07")
 
 /* These replace the functions of the relay. It has one connection, with the id 12. */
 struct raft_relay_connection {
     void *state;
+    bool has_shortcut;
+    uint8_t report[256];
+    size_t report_bytes;
     int answers; /* pieces for the program of n2 */
     size_t forwarded;
 };
@@ -430,10 +434,33 @@ void *raft_relay_state(const struct raft_relay_connection *of)
     return of->state;
 }
 
-bool raft_relay_answer(struct raft_relay_connection *to, struct raft_span bytes)
+bool raft_relay_deliver(struct raft_relay_connection *to, uint64_t number, struct raft_span bytes)
 {
+    (void)number;
     assert_int_equal(bytes.bytes, sizeof VOTE - 1);
     return ++to->answers > 0;
+}
+
+bool raft_relay_take_shortcut(struct raft_relay_connection *to, uint64_t number,
+                              struct raft_span bytes, struct raft_span report)
+{
+    (void)number;
+    (void)bytes;
+    assert_true(report.bytes <= sizeof to->report);
+    memcpy(to->report, report.data, report.bytes);
+    to->report_bytes = report.bytes;
+    return to->has_shortcut;
+}
+
+void raft_relay_close_shortcut(struct raft_relay_connection *to, uint64_t number)
+{
+    (void)number;
+    to->has_shortcut = false;
+}
+
+void raft_relay_read_reports(struct raft_relay *relay)
+{
+    assert_non_null(relay);
 }
 
 void raft_relay_forward(struct raft_relay_connection *to, struct raft_span bytes)
@@ -486,6 +513,26 @@ static void a_message_reaches_etcd_only_where_it_fits(void **state)
     assert_true(passes(5) && !passes(5) && !passes(4) && passes(6));
     wire_stop();
     assert_false(passes(7));
+    end_etcd(decoder);
+}
+
+static void a_message_that_takes_the_shortcut_is_counted_and_a_vote_takes_none(void **state)
+{
+    const struct raft_relay_decoder *decoder = begin_etcd(false);
+    (void)state;
+    connection.has_shortcut = true;
+    sent.to = 0;
+    decoder->sent(connection.state, SPAN(HEARTBEAT));
+    assert_int_equal(sent.to, 0);
+
+    connection.report[7] = 7; /* It returns from n7. */
+    decoder->reported((struct raft_span){connection.report, connection.report_bytes});
+    struct raft_comms_counters counters = {.sent = 0};
+    wire_count(nullptr, &counters);
+    assert_true(counters.sent == 1 && counters.received == 1 && connection.answers == 0);
+
+    decoder->sent(connection.state, SPAN(VOTE));
+    assert_true(sent.to == 7 && !connection.has_shortcut);
     end_etcd(decoder);
 }
 
@@ -557,6 +604,7 @@ int main(void)
         TEST(news_of_another_probe_waits_for_the_cluster),
         TEST(a_raftnode_must_name_itself),
         TEST(a_message_reaches_etcd_only_where_it_fits),
+        TEST(a_message_that_takes_the_shortcut_is_counted_and_a_vote_takes_none),
         TEST(probes_overrule_the_messages_after_a_while),
         TEST(a_probe_asks_as_soon_as_the_messages_end),
     };

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "relay/streams.h"
 #include "shm/gate.h"
+#include "shm/messages.h"
 #include "unit/skip.h"
 
 #define ARG(pointer) ((long)(uintptr_t)(pointer))
@@ -316,6 +317,188 @@ static void a_decoder_decides_what_the_peer_gets(void **state)
     assert_string_equal(decoded, "aabb..");
 }
 
+/* -- shortcuts: n2 sends messages to n1, which has opened the connection ----------------------- */
+
+static uint64_t newest_number;
+
+static void begin_shortcuts(void (*reported_to)(struct raft_span))
+{
+    static struct raft_relay_decoder with_reports;
+    with_reports = (struct raft_relay_decoder){.open = open_decoder,
+                                               .sent = note_bytes,
+                                               .received = note_bytes,
+                                               .close = note_close,
+                                               .reported = reported_to};
+    decoded[0] = 0;
+    begin(&with_reports);
+    open_connection();
+    accept_connection();
+    run_relays();
+}
+
+static void note_report(struct raft_span report)
+{
+    note_bytes(nullptr, report);
+}
+
+static struct raft_span span_of(const char *text)
+{
+    return (struct raft_span){text, strlen(text)};
+}
+
+static bool takes_shortcut(const char *text)
+{
+    return raft_relay_take_shortcut(relays[1]->connections, ++newest_number, span_of(text),
+                                    span_of("R"));
+}
+
+static void deliver(uint64_t number, const char *text)
+{
+    assert_true(raft_relay_deliver(relays[0]->connections, number, span_of(text)));
+    expect_read(client, text);
+    run_relays();
+}
+
+static void open_shortcut(void)
+{
+    assert_false(takes_shortcut("o"));
+    deliver(newest_number, "o");
+    assert_true(takes_shortcut("s"));
+    expect_read(client, "s");
+}
+
+static void a_shortcut_overtakes_no_message(void **state)
+{
+    (void)state;
+    begin_shortcuts(note_report);
+    assert_false(takes_shortcut("a"));
+    assert_false(takes_shortcut("b"));
+    deliver(newest_number - 1, "a");
+    assert_false(takes_shortcut("c"));
+    deliver(newest_number - 1, "b");
+    deliver(newest_number, "c");
+
+    /* No relay runs between the message and its arrival. */
+    char letter = 0;
+    assert_true(takes_shortcut("d"));
+    assert_int_equal(poll(&(struct pollfd){client, POLLIN, 0}, 1, ARRIVAL_MS), 1);
+    assert_true(read(client, &letter, 1) == 1 && letter == 'd');
+
+    deliver(newest_number - 2, "b"); /* a late copy */
+    assert_true(takes_shortcut("e"));
+    expect_read(client, "e");
+
+    raft_relay_close_shortcut(relays[1]->connections, ++newest_number);
+    assert_false(takes_shortcut("f"));
+}
+
+static void set_disturbance(int kind, bool is_set)
+{
+    static struct raft_breaks breaks;
+    if (kind == 0 || kind == 1) {
+        set_fault(is_set, RAFT_LINK_DELAY, kind == 0 ? 0 : DELAY_US);
+    } else if (kind == 2 || kind == 3) {
+        raft_shm_freeze_slots(shm, is_set ? 1U << (kind - 2) : 0);
+    } else if (kind == 4) {
+        raft_breaks_init(&breaks);
+        breaks.list[0] = (struct raft_break){.id = is_set, .point = RAFT_POINT_BEFORE_PROCESS};
+        breaks.points = is_set ? UINT64_C(1) << RAFT_POINT_BEFORE_PROCESS : 0;
+        raft_shm_breaks_write(shm, &breaks);
+    } else if (kind == 5) {
+        raft_shm_power_set(shm, 0, !is_set);
+    } else {
+        const struct raft_shm_service service = {
+            .id = 1, .process = is_set ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP};
+        raft_shm_service_write(shm, 0, &service);
+    }
+}
+
+static void whatever_needs_a_message_closes_the_shortcut(void **state)
+{
+    (void)state;
+    begin_shortcuts(note_report);
+    open_shortcut();
+    for (int kind = 0; kind < 7; kind++) {
+        set_disturbance(kind, true);
+        assert_false(takes_shortcut("x"));
+        set_disturbance(kind, false);
+        expect_nothing(client);
+        open_shortcut();
+    }
+
+    raft_shm_messages_want_for(shm, 10 * ARRIVAL_MS);
+    assert_false(takes_shortcut("x"));
+}
+
+static void a_decoder_gets_a_report_before_the_reply(void **state)
+{
+    (void)state;
+    begin_shortcuts(note_report);
+    open_shortcut();
+
+    /* After the first few, a report no longer wakes the relay. */
+    for (int i = 0; i < 100; i++) {
+        run_relays();
+        raft_relay_read_reports(relays[0]);
+        decoded[0] = 0;
+        assert_true(takes_shortcut("m"));
+        put(client, "r");
+        for (uint64_t end_ms = raft_clock_ms() + ARRIVAL_MS; strchr(decoded, 'r') == nullptr;) {
+            assert_true(raft_clock_ms() < end_ms);
+            run_relays();
+        }
+        assert_string_equal(decoded, "Rr");
+    }
+
+    /* Without a reply, the relay wakes by itself. */
+    decoded[0] = 0;
+    assert_true(takes_shortcut("m"));
+    while (decoded[0] == 0) {
+        assert_int_equal(poll(&(struct pollfd){raft_relay_fd(relays[0]), POLLIN, 0}, 1, ARRIVAL_MS),
+                         1);
+        (void)raft_relay_poll(relays[0]);
+    }
+}
+
+static int reports_count;
+
+static void count_reports(struct raft_span report)
+{
+    reports_count += (int)report.bytes;
+}
+
+static void no_message_passes_a_full_inbox(void **state)
+{
+    (void)state;
+    begin_shortcuts(count_reports);
+    open_shortcut();
+    raft_relay_read_reports(relays[0]);
+    reports_count = 0;
+
+    int sent = 0;
+    while (takes_shortcut("m")) {
+        assert_true(++sent < 100000);
+    }
+
+    for (int i = 0; i < sent; i++) {
+        expect_read(client, "m");
+    }
+    expect_nothing(client);
+    raft_relay_read_reports(relays[0]);
+    assert_true(sent > 0 && reports_count == sent);
+}
+
+static void a_shortcut_keeps_no_connection_open(void **state)
+{
+    (void)state;
+    begin_shortcuts(note_report);
+    open_shortcut();
+    raft_relay_reset(relays[0]->connections);
+    (void)raft_relay_poll(relays[0]); /* The relay of n2 still has the socket. */
+    assert_int_equal(poll(&(struct pollfd){client, POLLIN, 0}, 1, ARRIVAL_MS), 1);
+    assert_int_equal(read(client, &(char){0}, 1), 0);
+}
+
 /* Lets the relay of n1 read what has been sent to its proxy. */
 static void await_proxy(void)
 {
@@ -420,6 +603,11 @@ int main(void)
         cmocka_unit_test_teardown(the_bytes_that_wait_are_limited_and_all_arrive, end),
         cmocka_unit_test_teardown(a_closed_gate_holds_pieces_and_datagrams, end),
         cmocka_unit_test_teardown(a_decoder_decides_what_the_peer_gets, end),
+        cmocka_unit_test_teardown(a_shortcut_overtakes_no_message, end),
+        cmocka_unit_test_teardown(whatever_needs_a_message_closes_the_shortcut, end),
+        cmocka_unit_test_teardown(a_decoder_gets_a_report_before_the_reply, end),
+        cmocka_unit_test_teardown(no_message_passes_a_full_inbox, end),
+        cmocka_unit_test_teardown(a_shortcut_keeps_no_connection_open, end),
         cmocka_unit_test_teardown(each_way_to_send_a_datagram_is_cut, end),
         cmocka_unit_test_teardown(a_port_that_cannot_be_bound_keeps_its_owner, end),
         cmocka_unit_test_teardown(only_the_unix_socket_of_another_node_is_reported, end),
