@@ -30,8 +30,7 @@ step_env: ''
 add: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r.{random} 1\r\nPUB $JS.API.STREAM.UPDATE.kv r.{random} {bytes}\r\n{body}\r\n", until: '^MSG r\..*\n.*\n',
   body: '{"name": "kv", "subjects": ["kv.>"], "num_replicas": {count}}', ok: '"created"', refused: '"code":503|no suitable peers|insufficient resources', error: '"description":"(maximum replicas[^"]*)'}
 # NATS 2.9 gives a removed server its replica again if that server still runs.
-lookup: {command: 'bash -c "(: < /dev/tcp/{member.host}/{member.port3}) 2> /dev/null && echo NATS must be stopped first, with: raftctl stop n{member.id} || echo stopped"',
-  value: ^stopped, error: ^NATS.*}
+stop_before_remove: true
 remove: {tcp: '{port2}', send: "CONNECT {\"user\":\"system\",\"pass\":\"{gossip_key}\"}\r\nSUB r.{random} 1\r\nPUB $JS.API.SERVER.REMOVE r.{random} {bytes}\r\n{body}\r\n",
   until: '^(?:MSG r\..*\n|-ERR).*\n', body: '{"peer": "n{member.id}"}', ok: '"success":true|"err_code":10044', refused: '"code":503', error: "^-ERR '([^']*)"}
 after_start:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 # An operator's drills on a real server: bats operations.bats. Needs raftctl in PATH, or its path in RAFTCTL_BIN.
-# SERVER is etcd (default), etcd-tls, consul or vault. NEW_PROGRAM is the version to upgrade to (default: the installed one).
+# SERVER is etcd (default), etcd-tls, consul or vault. The tests of members also run with nats and zookeeper.
+# NEW_PROGRAM is the version to upgrade to (default: the installed one).
 load "$("${RAFTCTL_BIN:-raftctl}" help bats-library)"
 
 setup() {

@@ -451,6 +451,8 @@ static const struct raft_fields_row rows[] = {
          .about = "Set to true if a new server joins by itself, before any add step."},
     {"forwards_changes", RAFT_FIELD_BOOL, RECIPE(forwards_changes),
      .about = "Set to true if a follower passes a change of the members on to the leader."},
+    {"stop_before_remove", RAFT_FIELD_BOOL, RECIPE(stop_before_remove),
+     .about = "Set to true if a server must be stopped before its remove step."},
     {"add_args", TEXT((raft_recipe, add_args)), .wanted = "a string of 1 to 1023 bytes" QUOTES,
      .about = "Further arguments for the nodes that member add creates."},
     {"removed", TEXT((raft_recipe, removed)), .wanted = "a regular expression of 1 to 255 bytes",

@@ -257,6 +257,7 @@ static const struct raft_fields_row rows[] = {
     {"lookup", OF_RECIPE},
     {"auto_join", OF_RECIPE},
     {"forwards_changes", OF_RECIPE},
+    {"stop_before_remove", OF_RECIPE},
     {"add_args", OF_RECIPE},
     {"removed", OF_RECIPE},
     {"setup", OF_RECIPE},

@@ -252,6 +252,18 @@ lookup: {command: echo stop it first, value: ^stopped, error: '^stop it.*'}"
   assert [ ! -e asked ]
 }
 
+@test "stop_before_remove stops a node before the step, unless the others need it for their quorum" {
+  up_with_files "stop_before_remove: true
+remove: {command: 'bash -c \"(: < /dev/tcp/{member.host}/{member.port}) || cp $PWD/shrunk $PWD/n1\"', ok: '^'}"
+  show shrunk leader 1,2
+  raftctl member remove n3 -t 100
+  assert_equal "$(own_members)" 'n1=voter n2=voter'
+
+  run -5 raftctl member remove n2
+  assert_output --partial 'no quorum'
+  raftctl assert up n2
+}
+
 @test "a removal counts paused and cut-off voters as missing, and asks only the leader" {
   up_with_files "remove: {command: 'sh -c \"echo n{id} >> $PWD/asked; echo later\"', ok: yes, refused: later}"
   raftctl pause n2

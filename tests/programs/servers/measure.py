@@ -30,7 +30,8 @@ RECIPES = pathlib.Path(__file__).resolve().parents[3] / "clusters/recipes"
 WORK = pathlib.Path(tempfile.mkdtemp(prefix="raftctl-measure."))
 os.environ["RAFTCTL_HOME"] = str(WORK / "home")
 ASKING = ("probe", "put", "get", "cas", "setup", "reads", "roles", "radix",
-          "transfer", "add", "add_args", "lookup", "promote", "leave", "remove", "removed", "auto_join", "all_vote")
+          "transfer", "add", "add_args", "lookup", "promote", "leave", "remove", "removed", "auto_join", "all_vote",
+          "stop_before_remove")
 
 
 @contextlib.contextmanager

@@ -94,8 +94,10 @@ static bool find_voters(const struct member_change *change, struct raft_config *
     return differs;
 }
 
-/* Whether the voters that are not down, paused or cut off are a majority of this configuration. */
-static bool could_elect(const struct raft_view *view, const struct raft_config *config)
+/* Whether the voters that are not down, paused or cut off are a majority of this configuration.
+ * The node `absent` counts as down; 0 = none. */
+static bool could_elect(const struct raft_view *view, const struct raft_config *config,
+                        raft_id absent)
 {
     struct raft_reach reach = {.members = *config};
     raft_cuts_of_faults(&view->faults, view->now, &reach.cuts);
@@ -104,7 +106,7 @@ static bool could_elect(const struct raft_view *view, const struct raft_config *
         const struct raft_view_node *node = &view->nodes[i];
         bool is_missing =
             raft_view_is_down(node) || node->process == RAFT_SHM_PROCESS_PAUSED || node->frozen;
-        if (!is_missing) {
+        if (!is_missing && node->id != absent) {
             raft_reach_enable(&reach, node->id);
         }
     }
@@ -122,7 +124,7 @@ static bool leaves_no_quorum(const struct member_change *change)
     }
 
     if (view->leader != 0) {
-        return raft_config_count(&after, RAFT_MEMBER_VOTER) > 0 && !could_elect(view, &after);
+        return raft_config_count(&after, RAFT_MEMBER_VOTER) > 0 && !could_elect(view, &after, 0);
     }
     return !raft_view_would_have_quorum(view, &after);
 }
@@ -205,6 +207,11 @@ bool member_change_keeps_quorum(const struct member_change *change)
     struct raft_config after;
     bool is_last = find_voters(change, &after) && raft_config_count(&after, RAFT_MEMBER_VOTER) == 0;
     return !is_last && !leaves_no_quorum(change);
+}
+
+bool member_change_can_spare(const struct raft_view *view, raft_id id)
+{
+    return could_elect(view, &view->config, id);
 }
 
 int member_change_report_timeout(const struct member_change *change, const char *why)

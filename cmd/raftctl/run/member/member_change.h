@@ -39,6 +39,8 @@ int member_change_run(struct member_change *change);
 
 /* Parts of that. The last two print their error and return the exit code. */
 bool member_change_keeps_quorum(const struct member_change *change);
+/* Whether the present voters keep their quorum while this node is down. */
+bool member_change_can_spare(const struct raft_view *view, raft_id id);
 int member_change_refuse_for_quorum(const struct member_change *change);
 int member_change_report_timeout(const struct member_change *change, const char *why);
 

@@ -263,6 +263,22 @@ static int take_outcome(struct member_attempt *attempt, enum outcome outcome)
 
 /* -- the node's process ------------------------------------------------------------------------ */
 
+static void ask_supervisor(const struct member_attempt *attempt, const char *verb)
+{
+    struct call *call = attempt->change->call;
+    struct raft_json *request = request_new(call, verb);
+    request_add_nodes(request, &(struct raft_target){.count = 1, .ids = {attempt->id}});
+    uint32_t left_ms = member_left_ms(attempt->change->deadline);
+    if (call->view->supervised) {
+        (void)try_supervisor(call, request, left_ms);
+    } else { /* This starts a new supervisor. */
+        raft_json_free(&call->answer);
+        (void)send_to_supervisor(call, request, left_ms, &call->answer);
+    }
+
+    call_refresh(call); /* The node's record shows the result. */
+}
+
 /* Starts a new node that has never run, or has exited with an error. One that a user has killed or
  * stopped stays down. Returns an exit code, or PENDING. */
 static int keep_running(struct member_attempt *attempt)
@@ -278,17 +294,33 @@ static int keep_running(struct member_attempt *attempt)
                         node->service.failure, node->id);
     }
 
-    struct raft_json *request = request_new(call, "start");
-    request_add_nodes(request, &(struct raft_target){.count = 1, .ids = {attempt->id}});
-    uint32_t left_ms = member_left_ms(attempt->change->deadline);
-    if (call->view->supervised) {
-        (void)try_supervisor(call, request, left_ms);
-    } else { /* This starts a new supervisor. */
-        raft_json_free(&call->answer);
-        (void)send_to_supervisor(call, request, left_ms, &call->answer);
+    ask_supervisor(attempt, "start");
+    return PENDING;
+}
+
+static bool must_stop(const struct member_attempt *attempt)
+{
+    struct call *call = attempt->change->call;
+    return attempt->step == RAFT_RECIPE_REMOVE && read_recipe(call)->stop_before_remove &&
+           !raft_view_is_down(raft_view_find(call->view, attempt->id));
+}
+
+/* Returns an exit code, or PENDING. */
+static int stop_for_removal(struct member_attempt *attempt)
+{
+    struct call *call = attempt->change->call;
+
+    /* The present voters must commit the removal, so not even --force can help. */
+    if (!member_change_can_spare(call->view, attempt->id)) {
+        return complain(call, EXIT_REFUSED,
+                        "n%u must stop before its removal, and the other nodes would have no "
+                        "quorum; start or add a node first",
+                        attempt->id);
     }
 
-    call_refresh(call); /* The node's record shows the result. */
+    say(call, "stopping n%u before its removal", attempt->id);
+    ask_supervisor(attempt, "stop");
+    attempt->since_ms = raft_clock_ms();
     return PENDING;
 }
 
@@ -348,7 +380,15 @@ static int advance(struct member_attempt *attempt, bool starts_node)
         return PENDING;
     }
 
-    return prepare_removal(attempt) ? PENDING : take_outcome(attempt, send_step(attempt));
+    if (prepare_removal(attempt)) {
+        return PENDING;
+    }
+
+    if (must_stop(attempt)) {
+        return stop_for_removal(attempt);
+    }
+
+    return take_outcome(attempt, send_step(attempt));
 }
 
 static int reach(struct member_change *change, enum raft_recipe_member_step step, bool starts_node)
