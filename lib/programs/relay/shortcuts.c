@@ -87,11 +87,11 @@ static bool write_whole(int fd, struct raft_span bytes)
 /* -- the sender -------------------------------------------------------------------------------- */
 
 /* What waits for a paused node must meet the faults of the time at which it is resumed. */
-static bool is_running(const struct raft_relay_connection *connection)
+static bool is_paused(const struct raft_relay_connection *connection)
 {
     struct raft_shm_service service;
     return raft_shm_service_read(connection->relay->options.shm, connection->peer.slot, &service) &&
-           service.process != RAFT_SHM_PROCESS_PAUSED;
+           service.process == RAFT_SHM_PROCESS_PAUSED;
 }
 
 static bool try_shortcut(struct raft_relay_connection *connection, struct raft_span bytes,
@@ -102,7 +102,7 @@ static bool try_shortcut(struct raft_relay_connection *connection, struct raft_s
         return false;
     }
 
-    if (!is_undisturbed(connection) || !is_running(connection)) {
+    if (!is_undisturbed(connection) || is_paused(connection)) {
         return false;
     }
 

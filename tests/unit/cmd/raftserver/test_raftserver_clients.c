@@ -460,7 +460,7 @@ void raft_relay_close_shortcut(struct raft_relay_connection *to, uint64_t number
 
 void raft_relay_read_reports(struct raft_relay *relay)
 {
-    assert_non_null(relay);
+    (void)relay;
 }
 
 void raft_relay_forward(struct raft_relay_connection *to, struct raft_span bytes)
