@@ -94,6 +94,7 @@ assert_complete() {
 }
 
 @test "the rules of a recipe decide what is omitted, and a check of nothing still exits with 11" {
+  # shellcheck disable=SC2153 # probes.bash sets it.
   write_recipe "$STATUS"
   cluster_up 3 -f recipe.yaml
   run -0 in_terminal check
