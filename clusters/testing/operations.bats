@@ -18,7 +18,15 @@ teardown() { cluster_down; }
 start_writes() {
   "${RAFTCTL_BIN:-raftctl}" chaos --faults none --for 1h 3>&- &
   writes=$!
-  wait_for commit+10
+  await_writes
+}
+
+# NATS and ZooKeeper show no commit index. A put exits with 7 if an election makes its outcome unknown.
+await_writes() {
+  case $PROGRAM in
+    nats | zookeeper) until raftctl put probe 1 --timeout 60; do [ $? -eq 7 ]; done ;;
+    *) wait_for commit+10 ;;
+  esac
 }
 
 # verdict: fails if an acknowledged write is lost, or if the replicas differ. Only etcd's replicas can be compared.
@@ -41,7 +49,7 @@ roll() {
 fail_over() {
   local former
   former=$(kill_leader)
-  wait_for commit+10
+  await_writes
   raftctl start "$former"
 }
 

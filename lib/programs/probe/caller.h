@@ -87,7 +87,9 @@ struct raft_probe_caller {
                                              */
     struct raft_probe_rules rules[RAFT_PROBE_OPS];
     struct raft_probe_rules login_rules;
-    char *token; /* from the last login; nullptr = there is none */
+    char *token;                          /* from the last login; nullptr = there is none */
+    uint64_t logins;                      /* that have ended */
+    struct login_attempt *awaiting_login; /* oldest first; nullptr = no login is under way */
     bool has_warned_of_rules;
     uint32_t open_count; /* requests of clients that wait for the server */
     struct raft_probe_field *kept[RAFT_RECIPE_KEPT_MAX];

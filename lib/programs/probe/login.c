@@ -2,6 +2,8 @@
  *
  * A server's tokens expire, and it may forget them. So a request is sent with the last token, and
  * only a response that matches the rule `when` causes a login. The request is then sent once more.
+ *
+ * Checking a password is slow by design, so all requests that are turned away wait for one login.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +17,8 @@ struct login_attempt {
     struct raft_probe_caller *caller;
     const struct raft_recipe_step *step;
     struct raft_probe_request request;
+    uint64_t logins;            /* caller->logins when it was first sent */
+    struct login_attempt *next; /* in caller->awaiting_login */
 };
 
 static void free_attempt(struct login_attempt *attempt)
@@ -50,14 +54,42 @@ static char *read_token(const struct raft_probe_caller *caller, struct raft_prob
     return token;
 }
 
+static void repeat(struct login_attempt *attempt)
+{
+    char why[RAFT_PROBE_TEXT_BYTES];
+    if (!raft_probe_send(attempt->caller, attempt->step, attempt->request, why)) {
+        fail(attempt, why);
+        return;
+    }
+    free_attempt(attempt);
+}
+
+/* Repeats the requests that wait for the login, or fails them for this reason. */
+static void end_login(struct raft_probe_caller *caller, const char *failure)
+{
+    /* The callback of a request may begin the next login. */
+    struct login_attempt *attempt = caller->awaiting_login;
+    caller->awaiting_login = nullptr;
+
+    while (attempt != nullptr) {
+        struct login_attempt *next = attempt->next;
+        if (failure != nullptr) {
+            fail(attempt, failure);
+        } else {
+            repeat(attempt);
+        }
+        attempt = next;
+    }
+}
+
 static void take_login(void *context, struct raft_probe_answer *answer)
 {
-    struct login_attempt *attempt = context;
-    struct raft_probe_caller *caller = attempt->caller;
+    struct raft_probe_caller *caller = context;
 
     /* The old token is dropped in any case, because the server may no longer want one. */
     free(caller->token);
     caller->token = read_token(caller, answer);
+    caller->logins++;
 
     /* A successful response is not quoted, because it has the token. */
     char why[RAFT_PROBE_TEXT_BYTES] = "the value rule of the recipe's login finds no token";
@@ -65,12 +97,35 @@ static void take_login(void *context, struct raft_probe_answer *answer)
         raft_probe_describe(caller, caller->words.node->id, "login", answer, false, why);
     }
 
-    if (caller->token == nullptr ||
-        !raft_probe_send(caller, attempt->step, attempt->request, why)) {
-        fail(attempt, why);
-        return;
+    end_login(caller, caller->token == nullptr ? why : nullptr);
+}
+
+/* The login has its own time limit. With that of a probe, a busy server might never finish one. */
+static void begin_login(struct raft_probe_caller *caller)
+{
+    char why[RAFT_PROBE_TEXT_BYTES];
+    const struct raft_probe_request login = {.is_write = true,
+                                             .until = caller->login_rules.until,
+                                             .timeout_ms = RAFT_PROBE_CLIENT_MS,
+                                             .done = take_login,
+                                             .context = caller};
+    if (!raft_probe_call(caller, &caller->words.recipe->login, nullptr, login, why)) {
+        end_login(caller, why);
     }
-    free_attempt(attempt);
+}
+
+static void await_login(struct login_attempt *attempt)
+{
+    struct raft_probe_caller *caller = attempt->caller;
+    struct login_attempt **last = &caller->awaiting_login;
+    while (*last != nullptr) {
+        last = &(*last)->next;
+    }
+
+    *last = attempt;
+    if (caller->awaiting_login == attempt) {
+        begin_login(caller);
+    }
 }
 
 /* A successful response may contain any text of a client. */
@@ -90,15 +145,13 @@ static void take_first_answer(void *context, struct raft_probe_answer *answer)
         return;
     }
 
-    char why[RAFT_PROBE_TEXT_BYTES];
-    const struct raft_probe_request login = {.is_write = true,
-                                             .until = caller->login_rules.until,
-                                             .timeout_ms = attempt->request.timeout_ms,
-                                             .done = take_login,
-                                             .context = attempt};
-    if (!raft_probe_call(caller, &caller->words.recipe->login, nullptr, login, why)) {
-        fail(attempt, why);
+    /* The request was sent before the last login. */
+    if (attempt->logins != caller->logins && caller->token != nullptr) {
+        repeat(attempt);
+        return;
     }
+
+    await_login(attempt);
 }
 
 bool raft_probe_send_with_login(struct raft_probe_caller *caller,
@@ -109,7 +162,7 @@ bool raft_probe_send_with_login(struct raft_probe_caller *caller,
     memcpy(body, request.body.bytes > 0 ? request.body.data : "", request.body.bytes);
 
     struct login_attempt *attempt = raft_malloc(sizeof *attempt);
-    *attempt = (struct login_attempt){caller, step, request};
+    *attempt = (struct login_attempt){caller, step, request, .logins = caller->logins};
     attempt->request.method = raft_strdup(request.method);
     attempt->request.url = raft_strdup(request.url);
     attempt->request.body.data = body;

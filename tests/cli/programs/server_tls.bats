@@ -41,6 +41,26 @@ as_root() (eval "$(raftctl port --env)" && etcdctl "$@")
   assert_output --partial 'n1, n2, n3 and n4 have the same hash'
 }
 
+count_logins() {
+  local shared
+  shared=$(raftctl port n1 --format '{shared_folder}')
+  curl -fs --http1.1 --noproxy '*' --cacert "$shared/ca.pem" --cert "$shared/client.pem" --key "$shared/client-key.pem" \
+    "$(raftctl port n1)/metrics" | awk '/^grpc_server_started_total.*"Authenticate"/ { print $2 }'
+}
+
+@test "concurrent requests share one login" {
+  cluster_up 1 --like etcd-tls
+  raftctl wait healthy
+  "$RAFTCTL_BIN" bench --clients 16 --for 10m &> /dev/null 3>&- &
+  wait_for commit+100
+  before=$(count_logins)
+
+  as_root user passwd root --interactive=false <<< raftctl # This revokes the token.
+  wait_for commit+100
+  assert_equal "$(count_logins)" $((before + 1))
+  slay $!
+}
+
 @test "the plain recipe refuses flags and variables for TLS" {
   run -2 raftctl up 1 -d --like etcd -- --client-cert-auth
   assert_output --partial etcd-tls
