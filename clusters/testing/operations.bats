@@ -21,10 +21,10 @@ start_writes() {
   await_writes
 }
 
-# NATS and ZooKeeper show no commit index. A put exits with 7 if an election makes its outcome unknown.
+# NATS and ZooKeeper show no commit index. Their clients get a period of time under one leader instead.
 await_writes() {
   case $PROGRAM in
-    nats | zookeeper) until raftctl put probe 1 --timeout 60; do [ $? -eq 7 ]; done ;;
+    nats | zookeeper) raftctl wait stable --hold 10s --timeout 2m ;;
     *) wait_for commit+10 ;;
   esac
 }
