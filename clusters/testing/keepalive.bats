@@ -15,8 +15,10 @@ watch_key() {
   wait_for_text created "$1.out"
 }
 
+poll_pause() { sleep 0.1; }
+
 # wait_for_text TEXT FILE: fails if the last client exits first.
-wait_for_text() { until grep -qs "$1" "$2"; do kill -0 $! && sleep 0.1 || return; done; }
+wait_for_text() { until grep -qs "$1" "$2"; do kill -0 $! && poll_pause || return; done; }
 
 # A server that loses power closes no connection. Only the client with keepalive notices that, and reconnects.
 @test "a watch needs keepalive to survive a power cut" {

@@ -35,7 +35,8 @@ headers: dict[str, str] = {}
 tls = None
 if options.certificates:
     tls = ssl.create_default_context(cafile=f"{options.certificates}/ca.pem")
-    tls.load_cert_chain(f"{options.certificates}/client.pem", f"{options.certificates}/client-key.pem")
+    tls.load_cert_chain(f"{options.certificates}/client.pem",
+                        f"{options.certificates}/client-key.pem")
 
 
 def encode(text: str) -> str:

@@ -58,7 +58,8 @@ func order(customer string) {
 }
 
 func expectOneOrder(t *testing.T, customer string) {
-	orders := ask("/v3/kv/range", map[string][]byte{"key": []byte(customer + "/"), "range_end": []byte(customer + "0")})
+	keys := map[string][]byte{"key": []byte(customer + "/"), "range_end": []byte(customer + "0")}
+	orders := ask("/v3/kv/range", keys)
 	if orders.Count != "1" {
 		t.Fatalf("etcd has %q orders", orders.Count)
 	}
