@@ -21,10 +21,11 @@ start_writes() {
   await_writes
 }
 
-# NATS and ZooKeeper show no commit index. Their clients get a period of time under one leader instead.
+# NATS and ZooKeeper show no commit index. Their clients get some time with a leader instead.
 await_writes() {
   case $PROGRAM in
-    nats | zookeeper) raftctl wait stable --hold 10s --timeout 2m ;;
+    nats) raftctl wait stable --hold 10s --timeout 2m ;;
+    zookeeper) raftctl wait leader --hold 20s --timeout 2m ;; # Each request starts a JVM.
     *) wait_for commit+10 ;;
   esac
 }
