@@ -42,8 +42,9 @@ static const struct raft_faults *read_faults(const struct chaos *chaos)
     return is_read ? &faults : &chaos->call->view->faults;
 }
 
-void chaos_own_begin_fault(struct chaos *chaos)
+void chaos_own_begin_fault(struct chaos *chaos, enum raft_fault_scope scope)
 {
+    chaos->own.other_scopes = ~(1U << scope);
     chaos->own.fault = read_faults(chaos)->next_id;
 }
 
@@ -52,7 +53,7 @@ void chaos_own_end_fault(struct chaos *chaos)
     const struct raft_faults *faults = read_faults(chaos);
     uint64_t active[RAFT_FAULTS_MAX] = {0};
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        if (undo_has_fault(&chaos->own, faults->list[i].id)) {
+        if (undo_has_fault(&chaos->own, &faults->list[i])) {
             active[i] = faults->list[i].id;
         }
     }

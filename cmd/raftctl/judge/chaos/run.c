@@ -149,7 +149,7 @@ int chaos_make(struct chaos *chaos, const struct raft_fault_line *line)
     raft_fault_line_write(line, text, sizeof text);
     bool has_id = raft_fault_row(kind)->scope != RAFT_FAULT_OF_PROCESSES;
     if (has_id) {
-        chaos_own_begin_fault(chaos);
+        chaos_own_begin_fault(chaos, raft_fault_row(kind)->scope);
     }
 
     int code = chaos_act(chaos, text);

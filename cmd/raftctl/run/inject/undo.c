@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "base/words.h"
 #include "children/exit_watcher.h"
+#include "faults/kinds.h"
 #include "project/needs.h"
 
 enum { FIXED_WORDS = 3 }; /* raftctl -c NAME */
@@ -139,8 +140,9 @@ static int thaw_nodes(struct call *call, struct script_child *child,
     return nodes != 0 ? undo_run_command(call, child, line) : EXIT_DONE;
 }
 
-bool undo_has_fault(const struct undo_baseline *before, uint64_t id)
+bool undo_has_fault(const struct undo_baseline *before, const struct raft_fault *fault)
 {
+    uint64_t id = fault->id;
     if (id == 0) {
         return false;
     }
@@ -149,6 +151,10 @@ bool undo_has_fault(const struct undo_baseline *before, uint64_t id)
         if (before->faults[i] == id) {
             return true;
         }
+    }
+
+    if ((before->other_scopes >> raft_fault_scope_stored(fault->kind) & 1) != 0) {
+        return false;
     }
     return before->fault != 0 && id >= before->fault;
 }
@@ -165,11 +171,10 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
     }
 
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        uint64_t id = call->view->faults.list[i].id;
-        bool has_clients =
-            (raft_fault_slots(&call->view->faults.list[i]) & call->view->clients.slots) != 0;
-        if (undo_has_fault(before, id) && !has_clients) { /* chaos makes no fault of a client. */
-            append(line, sizeof line, " f%" PRIu64, id);
+        const struct raft_fault *fault = &call->view->faults.list[i];
+        bool has_clients = (raft_fault_slots(fault) & call->view->clients.slots) != 0;
+        if (undo_has_fault(before, fault) && !has_clients) { /* chaos makes no fault of a client. */
+            append(line, sizeof line, " f%" PRIu64, fault->id);
             has_new_faults = true;
         }
     }

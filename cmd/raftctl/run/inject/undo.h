@@ -18,6 +18,7 @@ struct undo_baseline {
     struct raft_target nodes;         /* that must run */
     uint64_t needed;                  /* the slots of an application's needed nodes that must run */
     uint64_t fault;                   /* all faults from this id on are the run's; 0 = none is */
+    uint32_t other_scopes;            /* bit s: `fault` does not cover the faults of scope s */
     uint64_t faults[RAFT_FAULTS_MAX]; /* the ids of its other faults; 0 = a free place */
     bool must_thaw;                   /* the run may have left one of these nodes frozen */
 };
@@ -26,7 +27,7 @@ struct undo_baseline {
  * output if it fails. */
 int undo_run_command(struct call *call, struct script_child *child, const char *text);
 
-bool undo_has_fault(const struct undo_baseline *before, uint64_t id);
+bool undo_has_fault(const struct undo_baseline *before, const struct raft_fault *fault);
 
 /* Resumes, starts, thaws and heals what differs from before. */
 int undo_faults(struct call *call, struct script_child *child, const struct undo_baseline *before);
