@@ -190,6 +190,11 @@ static bool has_died(const struct chaos *chaos, const struct raft_view_node *nod
         return false;
     }
 
+    /* The process has ended since its record was written. Only the next one says why. */
+    if (chaos->call->view->supervised && node->service.process != RAFT_SHM_PROCESS_DOWN) {
+        return false;
+    }
+
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         if (chaos->before.nodes.ids[i] == node->id) {
             return chaos->nodes[i].until_ms == 0; /* 0: chaos has not stopped it. */

@@ -115,6 +115,8 @@ static void only_a_death_that_no_command_caused_is_reported(void **state)
     fixture.view.nodes[1].process = RAFT_SHM_PROCESS_DOWN;
     assert_int_equal(look_for_deaths(), 0);
     n3->process = RAFT_SHM_PROCESS_DOWN;
+    assert_int_equal(look_for_deaths(), 0); /* The supervisor has not recorded the end yet. */
+    n3->service.process = RAFT_SHM_PROCESS_DOWN;
     assert_int_equal(look_for_deaths(), 20);
     expect_output("n3 died");
     chaos.nodes[1].until_ms = 1;
@@ -134,7 +136,7 @@ static void a_kill_by_a_breakpoint_is_named(void **state)
 {
     struct raft_view_node *n3 = &fixture.view.nodes[2];
     (void)state;
-    n3->process = RAFT_SHM_PROCESS_DOWN;
+    n3->process = n3->service.process = RAFT_SHM_PROCESS_DOWN;
     n3->node.exit_reason = RAFT_SHM_KILLED_BY_BREAK;
     assert_int_equal(look_for_deaths(), 20);
     expect_output("n3 was killed by a breakpoint");
