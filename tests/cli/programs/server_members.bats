@@ -281,6 +281,26 @@ remove: {command: 'bash -c \"(: < /dev/tcp/{member.host}/{member.port}) || cp $P
   assert_equal "$(sort -u asked)" n1
 }
 
+@test "an addition lasts until the new server answers its probes" {
+  cat > recipe.yaml << END
+run: sh -c 'until [ {id} != 4 ] || [ -e $PWD/ready ]; do sleep 0.05; done; exec python3 -S -m http.server -b 127.0.0.1 {port}'
+probe: [{command: 'sh -c "[ {id} = 1 ] && echo leader || echo follower; ls $PWD/voters"', role: '\A\w+', voters: '(?m)^n\d+$'},
+  {http: 'GET {port}/', version: '(Directory) listing'}]
+add: {command: 'touch $PWD/voters/n{member.id}', ok: '^'}
+END
+  mkdir voters && touch voters/n{1,2,3}
+  cluster_up 3 -f recipe.yaml
+
+  "$RAFTCTL_BIN" member add -t 100 3>&- &
+  command=$!
+  until [[ $(raftctl status n4 -o state 2> /dev/null) == follower ]]; do poll_pause; done
+  run -124 raftctl wait event 'never printed' -t 1
+  kill -0 "$command"
+
+  touch ready
+  wait "$command"
+}
+
 @test "versions are shown, and a new node runs the program of its predecessor or of the leader" {
   for version in 1.0 2.0 3.0; do
     printf '#!/bin/sh\necho "version %s $2"\nexec python3 -S -m http.server -b 127.0.0.1 "$1"\n' $version > "v$version"

@@ -324,18 +324,39 @@ static int stop_for_removal(struct member_attempt *attempt)
     return PENDING;
 }
 
-/* A list has a new member even if its server has failed to join. Returns EXIT_DONE or PENDING. */
-static int await_following(struct member_attempt *attempt)
+/* Whether each probe of the node's present process has had a response, even an error. */
+static bool answers_probes(const struct call *call, const struct raft_view_node *node)
+{
+    struct raft_note_probed note;
+    bool answers = raft_note_probed_read(call->shm, node->slot, &note) && note.read_ms != 0 &&
+                   note.process == raft_note_probed_process(node->service.incarnation);
+    for (uint32_t i = 0; i < note.probes_count; i++) {
+        answers &= !note.probes[i].has_failed;
+    }
+    return answers;
+}
+
+/* Returns EXIT_DONE once a new member works, and else PENDING. */
+static int await_working(struct member_attempt *attempt)
 {
     const struct raft_view *view = attempt->change->call->view;
-    if (attempt->id == view->leader ||
-        raft_view_follows(raft_view_find(view, view->leader), raft_view_find(view, attempt->id))) {
-        return EXIT_DONE;
+    const struct raft_view_node *node = raft_view_find(view, attempt->id);
+
+    /* A list has a new member even if its server has failed to join. */
+    if (attempt->id != view->leader &&
+        !raft_view_follows(raft_view_find(view, view->leader), node)) {
+        raft_text_format(attempt->text, sizeof attempt->text,
+                         "n%u is a member, but does not follow the leader", attempt->id);
+        return PENDING;
     }
 
-    raft_text_format(attempt->text, sizeof attempt->text,
-                     "n%u is a member, but does not follow the leader", attempt->id);
-    return PENDING;
+    /* A server may take part in Raft for seconds before it serves clients, as etcd 3.4 does. */
+    if (!answers_probes(attempt->change->call, node)) {
+        raft_text_format(attempt->text, sizeof attempt->text,
+                         "n%u is a member, but does not answer its probes", attempt->id);
+        return PENDING;
+    }
+    return EXIT_DONE;
 }
 
 /* -- changes ----------------------------------------------------------------------------------- */
@@ -365,7 +386,7 @@ static int advance(struct member_attempt *attempt, bool starts_node)
 
     attempt->needs_step &= raft_config_flags(&note.listed, attempt->id) == 0;
     if (is_reached(attempt, &note) && !attempt->needs_step) {
-        return starts_node ? await_following(attempt) : EXIT_DONE;
+        return starts_node ? await_working(attempt) : EXIT_DONE;
     }
 
     /* A node may have failed since the command began. It may also return in time. */
