@@ -77,7 +77,7 @@ const struct raft_failover *raft_failovers_present(const struct raft_failovers *
         return nullptr;
     }
 
-    /* The first leader after a restore has succeeded nobody. */
+    /* The first leader after a restore has no predecessor. */
     const struct raft_failover *last = &failovers->list[failovers->count - 1];
     return last->end.ns >= failovers->restored_ns ? last : nullptr;
 }
