@@ -4,6 +4,8 @@
  */
 #include "timeline/election_flows.h"
 
+#include "base/array.h"
+
 struct flow_selection {
     const struct raft_timeline_election *election;
     const struct raft_flows_source *source;
@@ -35,9 +37,8 @@ static bool take_aftermath(struct flow_selection *selection, const struct raft_m
     return is_first;
 }
 
-static void select_flow(void *context, const struct raft_message_flow *flow)
+static void select_flow(struct flow_selection *selection, const struct raft_message_flow *flow)
 {
-    struct flow_selection *selection = context;
     const struct raft_timeline_election *election = selection->election;
     if (flow->sent + RAFT_ELECTION_SAME_STEP_NS < election->begin) {
         return;
@@ -63,21 +64,44 @@ static bool is_overwritten(const struct raft_shm *shm, raft_id id, uint64_t time
     return is_found;
 }
 
-bool raft_election_flows_read(const struct raft_timeline_election *election,
-                              const struct raft_flows_source *source)
+static void keep_flow(void *context, const struct raft_message_flow *flow)
+{
+    struct raft_past_flows *past = context;
+    past->list = raft_array_reserve(past->list, &past->room, past->count + 1, sizeof *flow);
+    past->list[past->count++] = *flow;
+}
+
+static void read_past(struct raft_past_flows *past, const struct raft_flows_source *source)
+{
+    const struct raft_flows_source all = {source->shm, source->view, keep_flow, past};
+    struct raft_flows flows = {};
+    raft_flows_read(&flows, &all, RAFT_FLOWS_PAST);
+    raft_flows_free(&flows);
+    past->is_read = true;
+}
+
+void raft_election_flows_read(const struct raft_timeline_election *election,
+                              const struct raft_flows_source *source, struct raft_past_flows *past)
 {
     if (election->begin == 0) {
-        return true;
+        return;
+    }
+
+    if (!past->is_read) {
+        read_past(past, source);
     }
 
     struct flow_selection selection = {
         .election = election,
         .source = source,
         .lacks_first_appends = is_overwritten(source->shm, election->leader, election->won)};
-    const struct raft_flows_source all = {source->shm, source->view, select_flow, &selection};
-    struct raft_flows flows = {.count = 0};
-    raft_flows_read(&flows, &all, RAFT_FLOWS_PAST);
-    raft_flows_free(&flows);
+    for (size_t i = 0; i < past->count; i++) {
+        select_flow(&selection, &past->list[i]);
+    }
+}
 
-    return !is_overwritten(source->shm, 0, election->begin);
+bool raft_election_flows_are_overwritten(const struct raft_timeline_election *election,
+                                         const struct raft_shm *shm)
+{
+    return election->begin != 0 && is_overwritten(shm, 0, election->begin);
 }

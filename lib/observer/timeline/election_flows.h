@@ -13,9 +13,23 @@
 /* A node records a message and the events of the same step within this time, in either order. */
 #define RAFT_ELECTION_SAME_STEP_NS UINT64_C(2000000)
 
-/* Passes the messages to the source's handler, in the order of sending. Returns false if some may
- * be missing, because newer records have overwritten them. */
-[[nodiscard]] bool raft_election_flows_read(const struct raft_timeline_election *election,
-                                            const struct raft_flows_source *source);
+/* All messages that the rings have, in the order of sending. Matching them takes much longer than
+ * selecting some, so a caller with several elections reads them once. Starts with {}. */
+struct raft_past_flows {
+    bool is_read;
+    size_t count;
+    size_t room;
+    struct raft_message_flow *list; /* the caller frees it */
+};
+
+/* Passes the messages to the source's handler, in the order of sending. Fills `past` if it is still
+ * unread. */
+void raft_election_flows_read(const struct raft_timeline_election *election,
+                              const struct raft_flows_source *source, struct raft_past_flows *past);
+
+/* Whether newer records may have overwritten some of the messages. A result of false holds for an
+ * earlier read, but not for a later one. */
+bool raft_election_flows_are_overwritten(const struct raft_timeline_election *election,
+                                         const struct raft_shm *shm);
 
 #endif

@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -325,7 +326,11 @@ static void read_election(struct trace *trace, struct raft_timeline *timeline)
     }
 
     const struct raft_flows_source source = {trace->call->shm, trace->call->view, show_flow, trace};
-    if (!raft_election_flows_read(&election, &source)) {
+    struct raft_past_flows past = {};
+    raft_election_flows_read(&election, &source, &past);
+    free(past.list);
+
+    if (raft_election_flows_are_overwritten(&election, trace->call->shm)) {
         call_warn(trace->call,
                   "older records were overwritten, so some election messages may be missing");
     }

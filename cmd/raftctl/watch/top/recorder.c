@@ -4,6 +4,8 @@
  */
 #include "top/recorder.h"
 
+#include <stdlib.h>
+
 #include "base/units.h"
 #include "top/replay/loader.h"
 
@@ -56,6 +58,7 @@ static void narrate_elections(struct top_recorder *recorder, const struct raft_s
     const struct raft_moments *moments = &model->past.moments;
     size_t first = raft_moments_find(moments, recorder->narrated + 1);
     uint64_t now = raft_shm_wall(shm);
+    struct raft_past_flows past = {};
     bool has_messages = true;
 
     for (size_t i = moments->count; i-- > first;) {
@@ -66,10 +69,11 @@ static void narrate_elections(struct top_recorder *recorder, const struct raft_s
 
         moment->narrated = now;
         if (has_messages) {
-            has_messages = top_loader_narrate(shm, model, &moment->after, &moment->election,
+            has_messages = top_loader_narrate(shm, model, &moment->after, &moment->election, &past,
                                               &moment->script) != TOP_LOADED_NOTHING;
         }
     }
+    free(past.list);
 
     for (size_t i = first; i < moments->count; i++) {
         const struct raft_past_moment *moment = moments->list[i];

@@ -54,11 +54,17 @@ static void keep_flow(void *context, const struct raft_message_flow *flow)
 enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_model *model,
                                    const struct raft_moment_state *state,
                                    const struct raft_timeline_election *election,
-                                   struct raft_script *script)
+                                   struct raft_past_flows *past, struct raft_script *script)
 {
+    /* This saves the read. It proves nothing, because the nodes keep writing during the read. */
+    if (raft_election_flows_are_overwritten(election, shm)) {
+        return TOP_LOADED_NOTHING;
+    }
+
     struct flow_list flows = {.count = 0};
     const struct raft_flows_source source = {shm, &model->view, keep_flow, &flows};
-    bool is_complete = raft_election_flows_read(election, &source);
+    raft_election_flows_read(election, &source, past);
+    bool is_complete = !raft_election_flows_are_overwritten(election, shm);
 
     struct raft_election_record record = {*election,         &model->view, &model->timeline,
                                           &model->elections, flows.count,  flows.list};
@@ -86,8 +92,11 @@ enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_
 static bool read_script(const struct top_loader *loader, const struct raft_shm *shm,
                         struct top_model *model)
 {
-    return top_loader_narrate(shm, model, nullptr, &loader->election,
-                              &model->replay.scripts[RAFT_SCRIPT_ELECTION]) == TOP_LOADED_PART;
+    struct raft_past_flows past = {};
+    enum top_loaded loaded = top_loader_narrate(shm, model, nullptr, &loader->election, &past,
+                                                &model->replay.scripts[RAFT_SCRIPT_ELECTION]);
+    free(past.list);
+    return loaded == TOP_LOADED_PART;
 }
 
 /* Returns a number that changes with each step of a frozen cluster. */

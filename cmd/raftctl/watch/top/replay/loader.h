@@ -15,6 +15,7 @@
 #define RAFTCTL_TOP_LOADER_H
 
 #include "narrator/write.h"
+#include "timeline/election_flows.h"
 #include "top/source.h"
 
 /* What a key has caused. */
@@ -51,11 +52,12 @@ void top_loader_read(struct top_loader *loader, const struct raft_shm *shm,
 enum top_loaded { TOP_LOADED_NOTHING, TOP_LOADED_PART, TOP_LOADED_ALL };
 
 /* Replaces a script by that of an election, unless the rings have lost some of its messages. PART:
- * a later read may find more. `state` has the nodes to draw; nullptr = the present. */
+ * a later read may find more. `state` has the nodes to draw; nullptr = the present. Calls in a row
+ * share `past`. */
 enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_model *model,
                                    const struct raft_moment_state *state,
                                    const struct raft_timeline_election *election,
-                                   struct raft_script *script);
+                                   struct raft_past_flows *past, struct raft_script *script);
 
 bool top_loader_is_due(const struct top_loader *loader, const struct raft_shm *shm);
 
