@@ -26,6 +26,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/reader.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -69,6 +70,7 @@ static struct {
     uint64_t probed_ms;                   /* 0 = it is outdated */
     bool knows_voters;                    /* etcd has listed the nodes as its voters */
     struct raft_comms_counters shortcuts; /* the messages that were no packets */
+    char why_ended[RAFT_SHM_DETAIL];      /* why the rules have ended; "" = not known yet */
 } wire;
 
 /* The first verdict that has counted a majority before that. etcd lists its voters only after an
@@ -78,12 +80,22 @@ static struct {
     char text[RAFT_SHM_DETAIL]; /* "" = there is none */
 } deferred;
 
-/* Returns the path of a file that stops the rules of all nodes, also after a restart. */
+/* Returns the path of a file that stops the rules of all nodes, also after a restart. It holds the
+ * reason, unless its writer was interrupted. */
 static const char *marker_path(void)
 {
     static char path[PATH_MAX + 32];
     (void)snprintf(path, sizeof path, "%s/../unchecked", adapter.common.folder);
     return path;
+}
+
+static const char *describe_end(const char *why)
+{
+    static char text[RAFT_SHM_DETAIL];
+    raft_text_format(text, sizeof text,
+                     "etcd's messages are not checked any more in this cluster%s%s",
+                     why[0] != '\0' ? ": " : "", why);
+    return text;
 }
 
 const char *wire_explain_unchecked(enum raft_live_check check)
@@ -92,10 +104,14 @@ const char *wire_explain_unchecked(enum raft_live_check check)
                                 1U << RAFT_LIVE_LOG_MATCHING | 1U << RAFT_LIVE_COMPLETENESS |
                                 1U << RAFT_LIVE_PROMISES | 1U << RAFT_LIVE_SELF;
     bool has_ended = wire.has_ended || (probes.recipe.is_etcd && access(marker_path(), F_OK) == 0);
+    if (!has_ended || (need_rules >> check & 1) == 0) {
+        return nullptr;
+    }
 
-    return has_ended && (need_rules >> check & 1) != 0
-               ? "etcd's messages are not checked any more in this cluster"
-               : nullptr;
+    if (wire.why_ended[0] == '\0') {
+        (void)raft_file_read(marker_path(), wire.why_ended, sizeof wire.why_ended);
+    }
+    return describe_end(wire.why_ended);
 }
 
 /* Copies the mask of unknown fields from the node's record, if messages gave its facts. */
@@ -131,18 +147,17 @@ static void fall_back_to_probes(void)
  * messages were missing or the members had changed. */
 static void stop_rules(const char *why)
 {
-    char text[RAFT_SHM_DETAIL];
     if (!probes.has_wire_facts) {
         return;
     }
+    raft_text_format(wire.why_ended, sizeof wire.why_ended, "%s", why);
 
     /* With O_EXCL only one node creates the marker, so the user is told once. */
-    int fd = open(marker_path(), O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int fd = open(marker_path(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0) {
+        (void)dprintf(fd, "%s", why);
         close(fd);
-        (void)snprintf(text, sizeof text,
-                       "etcd's messages are not checked any more in this cluster: %s", why);
-        adapter_tell(&adapter.common, 0, text);
+        adapter_tell(&adapter.common, 0, describe_end(why));
     }
 
     fall_back_to_probes();

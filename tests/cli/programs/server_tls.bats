@@ -31,6 +31,8 @@ as_root() (eval "$(raftctl port --env)" && etcdctl "$@")
   as_root user passwd root --interactive=false <<< raftctl
   assert_equal "$(raftctl get colour --at n2)" blue
 
+  raftctl check | grep -E '^log_matching +not checked .*: its peers use TLS$'
+
   raftctl member add
   raftctl backup saved
   must_put colour red
