@@ -283,12 +283,12 @@ remove: {command: 'bash -c \"(: < /dev/tcp/{member.host}/{member.port}) || cp $P
 
 @test "an addition lasts until the new server answers its probes" {
   cat > recipe.yaml << END
-run: sh -c 'until [ {id} != 4 ] || [ -e $PWD/ready ]; do sleep 0.05; done; exec python3 -S -m http.server -b 127.0.0.1 {port}'
+run: sh -c '[ {id} != 4 ] || cat $PWD/ready; exec python3 -S -m http.server -b 127.0.0.1 {port}'
 probe: [{command: 'sh -c "[ {id} = 1 ] && echo leader || echo follower; ls $PWD/voters"', role: '\A\w+', voters: '(?m)^n\d+$'},
   {http: 'GET {port}/', version: '(Directory) listing'}]
 add: {command: 'touch $PWD/voters/n{member.id}', ok: '^'}
 END
-  mkdir voters && touch voters/n{1,2,3}
+  mkdir voters && touch voters/n{1,2,3} && mkfifo ready
   cluster_up 3 -f recipe.yaml
 
   "$RAFTCTL_BIN" member add -t 100 3>&- &
@@ -297,7 +297,7 @@ END
   run -124 raftctl wait event 'never printed' -t 1
   kill -0 "$command"
 
-  touch ready
+  echo > ready
   wait "$command"
 }
 
