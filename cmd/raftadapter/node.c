@@ -22,10 +22,9 @@ static void read_output(struct raft_node *node);
 
 /* -- start and end ----------------------------------------------------------------------------- */
 
-static struct raft_node *create(void *context, const struct raft_node_options *options,
+static struct raft_node *create(void *, const struct raft_node_options *options,
                                 const struct raft_node_ports *ports)
 {
-    (void)context;
     return raft_adapter_open(&adapter.common, options, ports);
 }
 
@@ -37,9 +36,8 @@ struct raft_program_promise adapter_read_promise(void)
         .term = record.promised_term, .vote = record.promised_vote, .last = record.promised_index};
 }
 
-void adapter_note_campaign(struct raft_adapter *common, raft_term term)
+void adapter_note_campaign(struct raft_adapter *, raft_term term)
 {
-    (void)common;
     if (term > raft_note_campaign_read(adapter.shm, adapter.slot)) {
         raft_note_campaign_write(adapter.shm, adapter.slot, term);
     }
@@ -50,18 +48,16 @@ static void note_acked_write(struct raft_adapter *)
     raft_shm_note_acked_write(adapter.shm, adapter.slot);
 }
 
-static enum raft_error start(struct raft_node *node, raft_time now)
+static enum raft_error start(struct raft_node *, raft_time now)
 {
     const struct raft_program_promise promised = adapter_read_promise();
-    (void)node;
     raft_rules_recall_campaign(adapter.common.facts,
                                raft_note_campaign_read(adapter.shm, adapter.slot));
     return raft_adapter_start(&adapter.common, &promised, now);
 }
 
-static void destroy(struct raft_node *node)
+static void destroy(struct raft_node *)
 {
-    (void)node;
     raft_adapter_stop(&adapter.common);
     lines_stop(&adapter.lines, adapter_read_shown());
     adapter_end_after_stop(0);
@@ -70,9 +66,8 @@ static void destroy(struct raft_node *node)
 
 /* -- time -------------------------------------------------------------------------------------- */
 
-void adapter_advance(struct raft_node *node, raft_time now)
+void adapter_advance(struct raft_node *, raft_time now)
 {
-    (void)node;
     adapter.common.now = now;
     adapter_follow_clock();
 }
@@ -85,19 +80,16 @@ static void read_clock(void)
 
 /* The timers of the program are not known. So one step of a frozen cluster moves the clock by a
  * fifth of the time between two heartbeats. */
-raft_time adapter_find_timer(const struct raft_node *node)
+raft_time adapter_find_timer(const struct raft_node *)
 {
-    (void)node;
     return adapter_is_frozen()
                ? adapter.common.now + adapter.common.options.core.heartbeat_interval / 5
                : UINT64_MAX;
 }
 
-const char *adapter_name_timer(const struct raft_node *node, raft_time due)
+const char *adapter_name_timer(const struct raft_node *, raft_time)
 {
     static char text[40];
-    (void)node;
-    (void)due;
     (void)snprintf(text, sizeof text, "clock for %.3g ms",
                    (double)adapter.common.options.core.heartbeat_interval / 5000); /* 1/5, in ms */
     return text;
@@ -112,9 +104,8 @@ static void run(struct raft_node *node)
 
 /* -- to the program ---------------------------------------------------------------------------- */
 
-static bool write_line(struct raft_adapter *common, struct raft_span line)
+static bool write_line(struct raft_adapter *, struct raft_span line)
 {
-    (void)common;
     return lines_write(&adapter.lines, line);
 }
 
@@ -153,20 +144,18 @@ static void receive(void *node, const struct raft_packet *packet, const struct r
 
 /* -- from the program -------------------------------------------------------------------------- */
 
-static void log_line(struct raft_adapter *common, struct raft_span line)
+static void log_line(struct raft_adapter *, struct raft_span line)
 {
-    (void)common;
     lines_log(line);
 }
 
 /* Sends what the program has written. Ends the process if the program has ended. */
-static void read_output(struct raft_node *node)
+static void read_output(struct raft_node *)
 {
     struct raft_span line;
     char text[RAFT_SHM_TEXT];
     int code = 0;
     int signal = 0;
-    (void)node;
     read_clock();
 
     /* The end is checked before the output is read, so that the last lines are not missed. */
@@ -194,17 +183,15 @@ static void read_output(struct raft_node *node)
     }
 }
 
-static int get_fd(const struct raft_node *node)
+static int get_fd(const struct raft_node *)
 {
-    (void)node;
     return adapter.lines.ready;
 }
 
 /* The note sums up all processes of the node. */
-static void count_situation(struct raft_adapter *common, enum raft_situation situation)
+static void count_situation(struct raft_adapter *, enum raft_situation situation)
 {
     struct raft_note_coverage note = raft_note_coverage_read(adapter.shm, adapter.slot);
-    (void)common;
     note.counts[situation]++;
     raft_note_coverage_write(adapter.shm, adapter.slot, &note);
 }

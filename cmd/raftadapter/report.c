@@ -10,10 +10,9 @@
 #include "shm/event_text.h"
 #include "supervisor/clean_end.h"
 
-void adapter_tell(struct raft_adapter *common, uint32_t kind, const char *text)
+void adapter_tell(struct raft_adapter *common, uint32_t, const char *text)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM, .node = common->id};
-    (void)kind;
     (void)fprintf(stderr, "n%u: %s\n", common->id, text);
     raft_shm_event_set_text(&event, text);
     (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);

@@ -85,11 +85,10 @@ static bool move_message(struct service_client *client)
     return false;
 }
 
-static void send_reply(void *context, enum raft_reply_status status, raft_index index,
+static void send_reply(void *context, enum raft_reply_status status, raft_index,
                        struct raft_span result)
 {
     struct service_client *client = context;
-    (void)index;
     raft_service_fill(&client->message, status, result);
     client->has_reply = true;
     (void)move_message(client); /* No command follows. */

@@ -174,10 +174,8 @@ void adapter_tell_proof(const struct adapter_proof *proof)
     write_verdict(&verdict, &note);
 }
 
-void adapter_tell_broken(void *context, const struct raft_program_verdict *verdict,
-                         const char *text)
+void adapter_tell_broken(void *, const struct raft_program_verdict *verdict, const char *text)
 {
-    (void)context;
     publish(verdict, adapter.common.id, text, nullptr);
 }
 
@@ -201,10 +199,9 @@ void adapter_compare_leaders(struct raft_adapter *common, int64_t message_id)
     }
 }
 
-void adapter_note_entry(struct raft_adapter *common, uint64_t hash,
+void adapter_note_entry(struct raft_adapter *, uint64_t hash,
                         const struct raft_note_evidence *evidence)
 {
-    (void)common;
     raft_note_evidence_write(adapter.shm, hash, evidence);
 }
 

@@ -24,10 +24,9 @@ static void report(int fd, const char *prefix)
     (void)!write(fd, text, sizeof text - 1);
 }
 
-static void handle_crash(int number, siginfo_t *info, void *context)
+static void handle_crash(int number, siginfo_t *info, void *)
 {
     bool is_fault = info->si_code > 0; /* raised by the kernel, and not by kill() or abort() */
-    (void)context;
 
     /* A signal that another process has sent says nothing about the data. */
     if (raft_table_is_in_use() && (is_fault || info->si_pid == getpid())) {

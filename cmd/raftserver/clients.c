@@ -46,10 +46,9 @@ static void read_sure_status(struct raft_node_status *status)
     }
 }
 
-bool clients_is_leader(const struct raft_probe_caller *caller)
+bool clients_is_leader(const struct raft_probe_caller *)
 {
     struct raft_node_status now;
-    (void)caller;
     read_sure_status(&now);
     return now.core.role == RAFT_ROLE_LEADER && (now.unknown & RAFT_KNOWN_ROLE) == 0;
 }
@@ -161,11 +160,10 @@ static void tell_handover(const struct kv_request *request, enum raft_shm_handov
 }
 
 /* A result that comes from the server must first pass confirm_cluster(). */
-static void take_outcome(void *context, enum raft_reply_status status, raft_index index,
+static void take_outcome(void *context, enum raft_reply_status status, raft_index,
                          struct raft_span result)
 {
     struct kv_request *request = context;
-    (void)index;
     request->is_open = false;
 
     bool has_succeeded =
@@ -278,11 +276,10 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
     }
 }
 
-void clients_submit(struct raft_node *node, const struct raft_session_name *name,
-                    struct raft_span command, raft_node_done done, void *context)
+/* Servers have no sessions. */
+void clients_submit(struct raft_node *, const struct raft_session_name *, struct raft_span command,
+                    raft_node_done done, void *context)
 {
-    (void)node;
-    (void)name; /* Servers have no sessions. */
     begin_request(&(struct kv_request){.done = done, .context = context}, command);
 }
 

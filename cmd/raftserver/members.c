@@ -100,13 +100,12 @@ static void set_members(const struct raft_config *config, raft_index index, bool
 }
 
 /* Stores and publishes the members in an answer to GET /members, unless it is malformed. */
-static void handle_members_answer(void *context, struct raft_probe_answer *answer)
+static void handle_members_answer(void *, struct raft_probe_answer *answer)
 {
     struct raft_json *json = nullptr;
     struct raft_config config = {.count = 0};
     char why[128];
     bool has_one_port = false;
-    (void)context;
 
     is_asking = false;
     bool is_fine =

@@ -239,10 +239,9 @@ static void stop_program(void)
     adapter_end_after_stop((int)probes.recipe.stop_code);
 }
 
-static struct raft_node *create(void *context, const struct raft_node_options *options,
+static struct raft_node *create(void *, const struct raft_node_options *options,
                                 const struct raft_node_ports *ports)
 {
-    (void)context;
     struct raft_node_options present = *options; /* Its configuration has the founders. */
     if (!raft_spec_is_connected(&server.parts->spec)) {
         present.config = nodes_list_members();
@@ -300,10 +299,9 @@ static enum raft_shm_exit name_exit(void)
 
 /* Serves the relay, the program's output, the probes and the wire. If the program has ended, it
  * ends this process too. */
-static void poll_parts(struct raft_node *node)
+static void poll_parts(struct raft_node *)
 {
     char text[RAFT_SHM_TEXT];
-    (void)node;
 
     /* With a relay, output and probes are read only if server.ready is readable. A frozen node
      * always reads them: epoll learns late of output to a terminal, and a step must show it. */
@@ -333,9 +331,8 @@ static void poll_parts(struct raft_node *node)
 
 /* A shortcut for traffic that only needs to be carried. Returns false if a whole turn of the loop
  * is needed, as it always is with the wire: decoded messages change the status. */
-static bool run_relay_only(struct raft_node *node)
+static bool run_relay_only(struct raft_node *)
 {
-    (void)node;
     return server.relay != nullptr && !wire_is_used() && raft_relay_poll(server.relay) == 0 &&
            !traffic_has_news();
 }
@@ -363,9 +360,8 @@ static void submit(struct raft_node *node, const struct raft_session_name *name,
     process_input_if_frozen();
 }
 
-static void receive(void *node, const struct raft_packet *packet, const struct raft_address *from)
+static void receive(void *, const struct raft_packet *packet, const struct raft_address *from)
 {
-    (void)node;
     if (packet->kind == RAFT_PACKET_REQUEST) {
         clients_receive(packet, from);
     }
@@ -406,9 +402,8 @@ struct raft_node_status server_unknown_status(void)
         .unknown = RAFT_KNOWN_ALL};
 }
 
-static void read_status(const struct raft_node *node, struct raft_node_status *status)
+static void read_status(const struct raft_node *, struct raft_node_status *status)
 {
-    (void)node;
     *status = server_unknown_status();
 
     if (probes.recipe.reads_traffic) {
@@ -445,9 +440,8 @@ static bool terminate(struct raft_node *node)
 }
 
 /* Whether a raftnode that runs elsewhere has lost its data, and so waits for a new vote. */
-static bool is_unregistered(const struct raft_node *node)
+static bool is_unregistered(const struct raft_node *)
 {
-    (void)node;
     return probes.lacks_vote;
 }
 
@@ -457,9 +451,8 @@ static struct raft_node_wait find_wait(struct raft_node *node)
                                        is_unregistered(node) ? RAFT_WAIT_VOTE : RAFT_WAIT_NOTHING};
 }
 
-static int get_fd(const struct raft_node *node)
+static int get_fd(const struct raft_node *)
 {
-    (void)node;
     return server.relay != nullptr ? raft_relay_fd(server.relay) : server.ready;
 }
 

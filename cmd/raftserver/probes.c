@@ -61,9 +61,8 @@ static uint64_t claimed_ms; /* when a node of an application last became a leade
 static bool has_noted_setup;
 static bool has_noted_after_start; /* the note says that its steps have succeeded */
 
-static void warn(const struct raft_probe_caller *caller, const char *text)
+static void warn(const struct raft_probe_caller *, const char *text)
 {
-    (void)caller;
     adapter_tell(&adapter.common, 0, text);
 }
 

@@ -47,9 +47,8 @@ static struct {
 
 /* -- messages ---------------------------------------------------------------------------------- */
 
-static raft_time read_clock(void *context)
+static raft_time read_clock(void *)
 {
-    (void)context;
     adapter.common.now = MAX(adapter.common.now, raft_shm_now(adapter.shm));
     return adapter.common.now;
 }
@@ -325,9 +324,8 @@ void traffic_status(struct raft_node_status *status)
     raft_traffic_node_status(&traffic.node, adapter.common.now, status);
 }
 
-raft_time traffic_find_timeout(const struct raft_node *node)
+raft_time traffic_find_timeout(const struct raft_node *)
 {
-    (void)node;
     bool is_measured = traffic.node.state != nullptr && probes.recipe.reads_traffic;
     return is_measured ? raft_traffic_timeout(traffic.node.state)
                        : adapter.common.options.core.election_timeout;

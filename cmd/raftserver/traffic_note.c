@@ -233,20 +233,18 @@ void traffic_note_mixed(void)
     }
 }
 
-bool traffic_note_has_verdict(void *context)
+bool traffic_note_has_verdict(void *)
 {
     struct raft_note_verdict verdict =
         raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, RAFT_LIVE_ELECTION);
     raft_note_verdict_drop_former(adapter.shm, &verdict);
     bool exists = verdict.text != nullptr;
-    (void)context;
     raft_note_verdict_finish(&verdict);
     return exists;
 }
 
-bool traffic_note_shows_group(void *context, const char *group)
+bool traffic_note_shows_group(void *, const char *group)
 {
-    (void)context;
     if (note.group[0] == 0) {
         raft_note_choose_group(adapter.shm, group, note.group, sizeof note.group);
         write_note();
@@ -269,10 +267,9 @@ static bool has_any_restarted(void)
     return has_restarted;
 }
 
-static void publish_finding(void *context, const struct raft_traffic_finding *finding)
+static void publish_finding(void *, const struct raft_traffic_finding *finding)
 {
     char text[768] = "";
-    (void)context;
     if (finding->doubt != nullptr) {
         raft_text_format(text, sizeof text, "%s, but %s", finding->text, finding->doubt);
         note_doubt(raft_adapter_rule(finding->rule)->check, text);
@@ -298,15 +295,13 @@ static void publish_finding(void *context, const struct raft_traffic_finding *fi
     adapter_tell_proof(&proof);
 }
 
-static void share_record(void *context)
+static void share_record(void *)
 {
-    (void)context;
     write_note();
 }
 
-static bool read_record(void *context, uint32_t slot, struct raft_traffic_record *record)
+static bool read_record(void *, uint32_t slot, struct raft_traffic_record *record)
 {
-    (void)context;
     if (slot == adapter.slot || !raft_traffic_note_read(adapter.shm, slot, &other)) {
         raft_traffic_read_record(nullptr, record);
         return false;

@@ -310,11 +310,10 @@ static struct raft_span read_packet(const struct raft_packet *packet, uint64_t *
     return is_read ? bytes : (struct raft_span){nullptr, 0};
 }
 
-void wire_explain(const struct raft_node *node, struct raft_packet *packet)
+void wire_explain(const struct raft_node *, struct raft_packet *packet)
 {
     struct raft_etcd_message message;
     uint64_t connection;
-    (void)node;
     if (packet->kind == RAFT_PACKET_LINE && packet->line.text.bytes > 0) {
         (void)read_packet(packet, &connection, &message);
         packet->line.meaning = raft_program_shown(&message.common);
@@ -379,9 +378,8 @@ static void take_report(struct raft_span report)
     raft_program_message_finish(&message.common);
 }
 
-void wire_count(const struct raft_node *node, struct raft_comms_counters *counters)
+void wire_count(const struct raft_node *, struct raft_comms_counters *counters)
 {
-    (void)node;
     counters->sent += wire.shortcuts.sent;
     counters->received += wire.shortcuts.received;
     counters->bytes_sent += wire.shortcuts.bytes_sent;
@@ -390,11 +388,10 @@ void wire_count(const struct raft_node *node, struct raft_comms_counters *counte
 
 /* -- connections ------------------------------------------------------------------------------- */
 
-static void *open_link(struct raft_relay_connection *connection, raft_id peer, uint16_t port,
+static void *open_link(struct raft_relay_connection *connection, raft_id peer, uint16_t,
                        bool is_opener)
 {
     struct wire_link *link = raft_malloc(sizeof *link);
-    (void)port;
     *link = (struct wire_link){.connection = connection, .peer = peer, .is_opener = is_opener};
     link->flow =
         (struct raft_etcd_flow){.emit = send_piece, .context = link, .is_plain = wire.is_plain};

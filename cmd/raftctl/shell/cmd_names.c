@@ -32,9 +32,8 @@ const struct command command_names = {
 };
 
 /* Prints the commands, and the other topics of `help`. */
-static void print_commands(struct call *call)
+static void print_commands(struct call *)
 {
-    (void)call;
     for (uint32_t i = 0; i < commands_count; i++) {
         if ((commands[i]->flags & COMMAND_HIDDEN) == 0) {
             printf("%s\n", commands[i]->name);
@@ -116,9 +115,8 @@ static void print_ends(struct call *call)
     print_clients(call);
 }
 
-static void print_message_types(struct call *call)
+static void print_message_types(struct call *)
 {
-    (void)call;
     for (uint32_t type = 0; type < 64; type++) { /* The numbers of the types have gaps. */
         const char *name = raft_break_type_name(type);
         if (strcmp(name, "unknown") != 0) {
@@ -127,9 +125,8 @@ static void print_message_types(struct call *call)
     }
 }
 
-static void print_break_actions(struct call *call)
+static void print_break_actions(struct call *)
 {
-    (void)call;
     for (uint32_t i = 0; i < RAFT_BREAK_ACTION_COUNT; i++) {
         printf(i == RAFT_BREAK_DELAY ? "%s=\n" : "%s\n", raft_break_action_name(i));
     }
@@ -157,18 +154,16 @@ static void print_breakpoints(struct call *call)
     }
 }
 
-static void print_fields(struct call *call)
+static void print_fields(struct call *)
 {
-    (void)call;
     const struct raft_field *field;
     for (uint32_t i = 1; (field = raft_field_column(i)) != nullptr; i++) {
         printf("%s\n", field->name);
     }
 }
 
-static void print_signals(struct call *call)
+static void print_signals(struct call *)
 {
-    (void)call;
     for (int i = 1; i < 32; i++) {
         const char *name = signal_name(i);
         if (name != nullptr) {
@@ -177,17 +172,15 @@ static void print_signals(struct call *call)
     }
 }
 
-static void print_apps(struct call *call)
+static void print_apps(struct call *)
 {
-    (void)call;
     for (size_t i = 0; raft_app_name(i) != nullptr; i++) {
         printf("%s\n", raft_app_name(i));
     }
 }
 
-static void print_checkers(struct call *call)
+static void print_checkers(struct call *)
 {
-    (void)call;
     char word[64];
     for (uint32_t i = 0; raft_check_list[i] != nullptr; i++) {
         raft_check_text(1U << i, word, sizeof word);
@@ -195,10 +188,9 @@ static void print_checkers(struct call *call)
     }
 }
 
-static void print_recipes(struct call *call)
+static void print_recipes(struct call *)
 {
     char names[RECIPES_TEXT];
-    (void)call;
     recipes_list("\n", names);
     printf("%s\n", names);
 }

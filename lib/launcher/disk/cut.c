@@ -132,16 +132,13 @@ static bool write_seal(struct unsynced_file *file, int64_t seal)
     return pwrite(file->record, &file->head, sizeof file->head, 0) == sizeof file->head;
 }
 
-static bool seal_file(struct unsynced_file *file, struct disk_cut *unused)
+static bool seal_file(struct unsynced_file *file, struct disk_cut *)
 {
-    (void)unused;
     return !file->has_record || write_seal(file, seal_of(file));
 }
 
-static bool unseal_file(struct unsynced_file *file, struct disk_cut *unused)
+static bool unseal_file(struct unsynced_file *file, struct disk_cut *)
 {
-    (void)unused;
-
     /* If the ctime differs from the seal, the file has changed while it was not traced. Its record
      * is then out of date. */
     return !file->has_record || (file->head.seal == seal_of(file) && write_seal(file, 0)) ||

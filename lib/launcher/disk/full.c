@@ -153,15 +153,13 @@ static uint64_t count_hole_bytes(const char *path, uint64_t from, uint64_t end)
     return holes;
 }
 
-static bool add_need(const struct raft_disk *disk, const struct raft_disk_effect *effect,
-                     void *context)
+static bool add_need(const struct raft_disk *, const struct raft_disk_effect *effect, void *context)
 {
     struct need *need = context;
     const long *a = need->call->arguments;
     long number = need->call->number;
     long from = effect->from;
     long end = effect->end;
-    (void)disk;
 
     if (!effect->is_inside ||
         (effect->kind != RAFT_DISK_WRITES && effect->kind != RAFT_DISK_WRITES_SYNCED)) {

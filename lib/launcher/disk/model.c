@@ -202,9 +202,8 @@ static bool visit_names(const struct raft_disk *disk, const char *prefix, name_v
     return is_done && (bytes == 0 || folder == -ENOENT);
 }
 
-static bool delete_name(const struct raft_disk *disk, const char *path, const char *rest)
+static bool delete_name(const struct raft_disk *disk, const char *path, const char *)
 {
-    (void)rest;
     return delete_path(disk, path);
 }
 
@@ -354,10 +353,8 @@ bool raft_disk_enter(const struct raft_disk *disk, const struct raft_disk_call *
     return raft_disk_visit_effects(disk, call, enter_effect, &older);
 }
 
-static bool note_kind(const struct raft_disk *disk, const struct raft_disk_effect *effect,
-                      void *kinds)
+static bool note_kind(const struct raft_disk *, const struct raft_disk_effect *effect, void *kinds)
 {
-    (void)disk;
     if (effect->is_inside) {
         *(unsigned *)kinds |= 1U << effect->kind;
     }

@@ -85,8 +85,8 @@ static struct raft_live_node *find_node(struct raft_live *live, raft_id id);
 static struct term_record *find_term(struct raft_live *live, raft_term term);
 static void count_pair(struct raft_live_result *result, raft_index index, raft_term one,
                        raft_term other);
-static void fail(struct raft_live *live, enum raft_live_check check, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+static void fail(struct raft_live *live, enum raft_live_check check, const char *format, ...);
 
 struct raft_live *raft_live_create(void)
 {

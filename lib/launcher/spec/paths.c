@@ -24,7 +24,8 @@ enum {
 /* The permissions of all users except the owner. */
 enum { OTHERS_WRITE = S_IWGRP | S_IWOTH, OTHERS_ANY = S_IRWXG | S_IRWXO };
 
-static bool join_path(char *path, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+static bool join_path(char *path, const char *format, ...);
 static const char *read_variable(const char *name);
 static enum raft_error check_home(const char *home, char *message, size_t message_bytes);
 static bool set_paths_below_home(struct raft_paths *paths, const char *home);

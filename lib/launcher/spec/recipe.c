@@ -14,9 +14,8 @@
 
 #define RECIPE(member) RAFT_FIELD_MEMBER(raft_recipe, member)
 
-static bool is_any_text(const char *text)
+static bool is_any_text(const char *)
 {
-    (void)text;
     return true;
 }
 

@@ -69,9 +69,8 @@ static void await_exit(int pidfd)
     }
 }
 
-static void *end_with_owner(void *context)
+static void *end_with_owner(void *)
 {
-    (void)context;
     await_exit(watched_owner);
 
     /* As long as the supervisor lives, it stops the nodes, and records that. */

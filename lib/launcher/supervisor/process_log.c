@@ -131,10 +131,9 @@ void raft_process_log_write(const char *text, size_t bytes)
     funlockfile(stderr);
 }
 
-static ssize_t write_lines(void *cookie, const char *text, size_t bytes)
+static ssize_t write_lines(void *, const char *text, size_t bytes)
 {
     const char *end = text + bytes;
-    (void)cookie;
     for (const char *line = text; line < end;) {
         const char *newline = memchr(line, '\n', (size_t)(end - line));
         size_t length = (size_t)((newline != nullptr ? newline : end) - line);

@@ -357,10 +357,8 @@ static struct raft_json *begin_restore(struct raft_supervisor *supervisor,
 }
 
 static struct raft_json *answer_ping(struct raft_supervisor *supervisor,
-                                     struct raft_client_request *request,
-                                     const struct raft_json *json)
+                                     struct raft_client_request *, const struct raft_json *)
 {
-    (void)request, (void)json;
     struct raft_json *answer = raft_control_ok(raft_shm_seq(supervisor->shm));
     raft_json_add_string(answer, "cluster", supervisor->spec.name);
     raft_json_add_integer(answer, "pid", getpid());
@@ -369,10 +367,8 @@ static struct raft_json *answer_ping(struct raft_supervisor *supervisor,
 
 /* Writes the event of a command that does its work without the supervisor. */
 static struct raft_json *answer_record(struct raft_supervisor *supervisor,
-                                       struct raft_client_request *request,
-                                       const struct raft_json *json)
+                                       struct raft_client_request *, const struct raft_json *json)
 {
-    (void)request;
     return raft_control_ok(raft_supervisor_report_command(supervisor, json));
 }
 

@@ -325,11 +325,8 @@ void raft_time_note_edits(struct raft_supervisor *supervisor)
 /* -- rate ---------------------------------------------------------------------------------------*/
 
 struct raft_json *raft_request_rate(struct raft_supervisor *supervisor,
-                                    struct raft_client_request *request,
-                                    const struct raft_json *json)
+                                    struct raft_client_request *, const struct raft_json *json)
 {
-    (void)request;
-
     uint64_t timeout = supervisor->spec.election_timeout;
     int64_t ppm_max = raft_timing_rate_max(timeout);
     int64_t permille_max = ppm_max / 1000;

@@ -35,8 +35,8 @@ struct raft_tree_scalar {
 bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar);
 void raft_tree_close(struct raft_tree_builder *builder);
 
-void raft_tree_complain(struct raft_tree_builder *builder, uint32_t line, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void raft_tree_complain(struct raft_tree_builder *builder, uint32_t line, const char *format, ...);
 
 /* The readers of the two formats. A NUL byte follows the text. False: there is an error. */
 [[nodiscard]] bool raft_tree_from_yaml(struct raft_tree_builder *builder, const char *text,

@@ -121,14 +121,17 @@ void raft_fields_show(const struct raft_fields_row *row, const void *from, char 
                       size_t bytes);
 
 /* Reports an error: "FILE:LINE: PATH: TEXT"; raft_fields_expect: "... expected WHAT, got ...". */
+[[gnu::format(printf, 3, 4)]]
 void raft_fields_complain(struct raft_fields *fields, const struct raft_tree *value,
-                          const char *format, ...) __attribute__((format(printf, 3, 4)));
+                          const char *format, ...);
+[[gnu::format(printf, 3, 4)]]
 void raft_fields_expect(struct raft_fields *fields, const struct raft_tree *value,
-                        const char *format, ...) __attribute__((format(printf, 3, 4)));
+                        const char *format, ...);
 
 /* Adds a notice, which is no error: "FILE:LINE: PATH: TEXT". */
+[[gnu::format(printf, 3, 4)]]
 void raft_fields_notice(struct raft_fields *fields, const struct raft_tree *value,
-                        const char *format, ...) __attribute__((format(printf, 3, 4)));
+                        const char *format, ...);
 
 /* The allowed values of a number; `what` describes them in messages. */
 struct raft_fields_range {

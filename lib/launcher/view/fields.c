@@ -240,8 +240,8 @@ const char *raft_field_headline_term(const struct raft_view *view,
     return text;
 }
 
-__attribute__((format(printf, 2, 3))) static void write_text(const struct raft_field_cell *cell,
-                                                             const char *format, ...)
+[[gnu::format(printf, 2, 3)]]
+static void write_text(const struct raft_field_cell *cell, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

@@ -64,15 +64,13 @@ static uint64_t take_snapshot(void *balance)
     return *(const uint64_t *)balance;
 }
 
-static void restore_snapshot(void *balance, uint64_t number, size_t bytes)
+static void restore_snapshot(void *balance, uint64_t number, size_t)
 {
-    (void)bytes;
     *(int64_t *)balance = (int64_t)number;
 }
 
-static bool is_snapshot_valid(const void *balance, uint64_t number)
+static bool is_snapshot_valid(const void *, uint64_t number)
 {
-    (void)balance;
     return number <= INT64_MAX;
 }
 

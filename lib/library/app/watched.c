@@ -151,9 +151,9 @@ static uint64_t count_items(const struct raft_app *app)
     return raft_app_items(((const struct raft_watched_app *)app)->inner);
 }
 
-static void destroy_app(struct raft_app *app)
+static void destroy_app(struct raft_app *)
 {
-    (void)app; /* The inner app is only borrowed. */
+    /* The inner app is only borrowed. */
 }
 
 static const struct raft_app_ops watched_ops = {

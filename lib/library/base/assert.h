@@ -19,13 +19,13 @@ raft_assert_hook raft_assert_set_hook(raft_assert_hook hook);
  * descriptors; nullptr for a bug. It reads errno. */
 const char *raft_assert_lack(const char *text);
 
-[[noreturn]] void raft_assert_fail(const char *file, int line, const char *text)
-    __attribute__((cold)); /* Keeps the calls out of hot code. */
+/* It is cold, to keep the calls out of hot code. */
+[[noreturn, gnu::cold]] void raft_assert_fail(const char *file, int line, const char *text);
 
 /* As malloc(), calloc() and strdup(), but a lack of memory is a failed assertion. */
-void *raft_malloc(size_t bytes) __attribute__((malloc, returns_nonnull));
-void *raft_calloc(size_t count, size_t item_bytes) __attribute__((malloc, returns_nonnull));
-char *raft_strdup(const char *text) __attribute__((malloc, returns_nonnull));
+[[gnu::malloc, gnu::returns_nonnull]] void *raft_malloc(size_t bytes);
+[[gnu::malloc, gnu::returns_nonnull]] void *raft_calloc(size_t count, size_t item_bytes);
+[[gnu::malloc, gnu::returns_nonnull]] char *raft_strdup(const char *text);
 
 #ifdef RAFT_ASSERTS_OFF /* For coverage: the branch of a failed assertion never runs. */
 #define ASSERT(condition) ((void)sizeof(condition))

@@ -22,11 +22,8 @@ static void note_error(void)
     }
 }
 
-static int remove_entry(const char *path, const struct stat *about, int type, struct FTW *place)
+static int remove_entry(const char *path, const struct stat *, int, struct FTW *place)
 {
-    (void)about;
-    (void)type;
-
     bool is_kept = place->level == 0 && walk.keeps_top;
     if (!is_kept && remove(path) != 0) {
         note_error();

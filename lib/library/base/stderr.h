@@ -15,7 +15,8 @@
 enum { RAFT_STDERR_BUFFER_BYTES = 1024 * 1024 };
 
 /* The text must end with a newline. */
-void raft_stderr_print(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]]
+void raft_stderr_print(const char *format, ...);
 
 /* Waits up to a second for the buffered lines, as exit() does. After such a wait has failed, later
  * calls return immediately until the reader has caught up. */

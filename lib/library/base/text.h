@@ -40,12 +40,12 @@ size_t raft_text_wrap(const char *text, size_t room);
 bool raft_text_starts_with(const char *text, const char *prefix);
 
 /* Adds to a terminated text, as much as fits. */
-void raft_text_append(char *text, size_t bytes, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void raft_text_append(char *text, size_t bytes, const char *format, ...);
 
 /* Adds an item to a list, with `joint` before it unless the text is empty. */
-void raft_text_join(char *text, size_t bytes, const char *joint, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+[[gnu::format(printf, 4, 5)]]
+void raft_text_join(char *text, size_t bytes, const char *joint, const char *format, ...);
 
 enum raft_nodes_style {
     RAFT_NODES_TARGET,  /* "n1,n2,n3", as commands take it */
@@ -78,14 +78,15 @@ void raft_text_cut(char *text, size_t end, const char *mark);
 void raft_text_mark_cut(char *text, size_t bytes);
 
 /* As snprintf(), but a text that does not fit is marked as cut. */
-void raft_text_format(char *text, size_t bytes, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-void raft_text_vformat(char *text, size_t bytes, const char *format, va_list list)
-    __attribute__((format(printf, 3, 0)));
+[[gnu::format(printf, 3, 4)]]
+void raft_text_format(char *text, size_t bytes, const char *format, ...);
+[[gnu::format(printf, 3, 0)]]
+void raft_text_vformat(char *text, size_t bytes, const char *format, va_list list);
 
 /* Writes the message of a function that fails, unless message is nullptr. Returns error. */
+[[gnu::format(printf, 4, 5)]]
 enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_error error,
-                               const char *format, ...) __attribute__((format(printf, 4, 5)));
+                               const char *format, ...);
 
 /* Reads decimal digits and nothing else. Returns false for other text and for too large numbers. */
 [[nodiscard]] bool raft_text_number(const char *text, uint64_t *number);

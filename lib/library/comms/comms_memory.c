@@ -54,10 +54,8 @@ static enum raft_error introduce_node(struct raft_comms *comms,
 }
 
 /* This adapter keeps no list of nodes. */
-static void forget_node(struct raft_comms *comms, raft_id id)
+static void forget_node(struct raft_comms *, raft_id)
 {
-    (void)comms;
-    (void)id;
 }
 
 static void copy_counters(const struct raft_comms *comms, struct raft_comms_counters *counters)
@@ -66,16 +64,13 @@ static void copy_counters(const struct raft_comms *comms, struct raft_comms_coun
 }
 
 /* There is nothing to poll: packets arrive through raft_comms_memory_deliver(). */
-static int get_fd(const struct raft_comms *comms)
+static int get_fd(const struct raft_comms *)
 {
-    (void)comms;
     return -1;
 }
 
-static bool read_packets(struct raft_comms *comms, uint32_t budget)
+static bool read_packets(struct raft_comms *, uint32_t)
 {
-    (void)comms;
-    (void)budget;
     return false;
 }
 

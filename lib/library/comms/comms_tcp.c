@@ -495,9 +495,9 @@ static void destroy_comms(struct raft_comms *comms)
     raft_network_finish(&self->net);
 }
 
-static void run_comms(struct raft_comms *comms, raft_time now)
+/* The shaper reads the same clock, so the time is not passed on. */
+static void run_comms(struct raft_comms *comms, raft_time)
 {
-    (void)now; /* The shaper has the same clock. */
     struct tcp_comms *self = cast_comms(comms);
     raft_tcp_links_pace(&self->links);
 

@@ -103,10 +103,10 @@ enum raft_error raft_control_send(const char *path, const struct raft_json *requ
 
 /* Make the standard answers. */
 struct raft_json *raft_control_ok(uint64_t seq);
-struct raft_json *raft_control_error(int exit_code, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+struct raft_json *raft_control_error(int exit_code, const char *format, ...);
 /* Makes the error "VERB: REASON". The answer also has these two parts as "verb" and "reason". */
-struct raft_json *raft_control_fail(const char *verb, int exit_code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+struct raft_json *raft_control_fail(const char *verb, int exit_code, const char *format, ...);
 
 #endif

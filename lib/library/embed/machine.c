@@ -242,10 +242,9 @@ static bool restore(struct raft_app *app, struct raft_span image)
     return true;
 }
 
-static void report_failure(struct raft_app *app, enum raft_error error, const char *text)
+static void report_failure(struct raft_app *app, enum raft_error, const char *text)
 {
     const struct machine *machine = (const struct machine *)app;
-    (void)error;
     if (machine->config.failed != nullptr) {
         machine->config.failed(machine->config.context, text);
     }

@@ -82,7 +82,7 @@ struct raft_fault_nodes {
 struct raft_fault_nodes raft_fault_nodes(const raft_id ids[RAFT_NODES_MAX], uint64_t slots);
 
 /* Sets site->why, and returns false. */
-bool raft_fault_site_fail(struct raft_fault_site *site, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+bool raft_fault_site_fail(struct raft_fault_site *site, const char *format, ...);
 
 #endif

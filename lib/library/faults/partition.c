@@ -26,8 +26,8 @@ struct split_plan {
 
 typedef enum raft_error (*shape_function)(struct split_plan *plan);
 
-static enum raft_error refuse(struct split_plan *plan, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+static enum raft_error refuse(struct split_plan *plan, const char *format, ...);
 static enum raft_error shape_halves(struct split_plan *plan);
 static enum raft_error shape_isolate(struct split_plan *plan);
 static enum raft_error shape_groups(struct split_plan *plan);

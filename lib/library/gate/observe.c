@@ -33,9 +33,8 @@ static bool check_point(struct raft_gate *gate, enum raft_point point, uint64_t 
         gate, (struct raft_moment){.point = point, .value = value, .before = before}, false);
 }
 
-static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
+static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term)
 {
-    (void)term;
     (void)check_point(context, RAFT_POINT_ROLE, from, to);
 }
 
@@ -54,9 +53,8 @@ static void on_committed(void *context, raft_index from, raft_index to)
     (void)check_point(context, RAFT_POINT_COMMIT, from, to);
 }
 
-static void on_applied(void *context, const struct raft_entry *entry, uint64_t digest)
+static void on_applied(void *context, const struct raft_entry *entry, uint64_t)
 {
-    (void)digest;
     (void)check_point(context, RAFT_POINT_AFTER_APPLY, 0, entry->index);
 }
 

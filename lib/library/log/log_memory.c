@@ -276,9 +276,9 @@ static const struct raft_log_ops memory_ops = {
     .label = label_log,
 };
 
-struct raft_log *raft_log_memory_open(const struct raft_log_identity *identity)
+/* A memory log is never opened again, so it does not store the identity. */
+struct raft_log *raft_log_memory_open(const struct raft_log_identity *)
 {
-    (void)identity; /* a memory log is never opened again */
     struct memory_log *self = raft_calloc(1, sizeof *self);
     self->base.ops = &memory_ops;
     return &self->base;

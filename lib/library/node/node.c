@@ -35,10 +35,9 @@ static void read_clock(struct raft_native *node);
 static void remember_source(struct raft_native *node, const struct raft_event *event);
 static void complete_persists(struct raft_native *node, uint64_t seq);
 
-struct raft_node *raft_native_create(void *context, const struct raft_node_options *options,
+struct raft_node *raft_native_create(void *, const struct raft_node_options *options,
                                      const struct raft_node_ports *ports)
 {
-    (void)context;
     struct raft_native *node = raft_malloc(sizeof *node);
     memset(node, 0, offsetof(struct raft_native, outgoing)); /* all but the scratch memory */
     node->options = *options;

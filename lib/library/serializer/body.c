@@ -318,11 +318,10 @@ static uint32_t read_field_count(struct raft_reader *reader, enum raft_packet_ki
     return count;
 }
 
-enum raft_error raft_body_packet(const struct raft_serializer *self, struct raft_span body,
+enum raft_error raft_body_packet(const struct raft_serializer *, struct raft_span body,
                                  struct raft_packet *packet, struct raft_entry *entries,
                                  uint32_t entries_max)
 {
-    (void)self;
     struct raft_reader reader;
     struct raft_body_schema schema = find_full_schema(packet);
 
@@ -357,10 +356,9 @@ enum raft_error raft_body_packet(const struct raft_serializer *self, struct raft
     return raft_reader_finish(&reader) && is_possible(packet) ? RAFT_OK : RAFT_MALFORMED;
 }
 
-enum raft_error raft_body_record(const struct raft_serializer *self, struct raft_span body,
+enum raft_error raft_body_record(const struct raft_serializer *, struct raft_span body,
                                  struct raft_entry *entry)
 {
-    (void)self;
     struct raft_reader reader;
     raft_reader_init(&reader, body);
     *entry = (struct raft_entry){0};
@@ -404,10 +402,9 @@ static void decode_pair(struct raft_reader *reader, struct raft_pair *pair)
     }
 }
 
-enum raft_error raft_body_dict(const struct raft_serializer *self, struct raft_span body,
+enum raft_error raft_body_dict(const struct raft_serializer *, struct raft_span body,
                                struct raft_pair *pairs, uint32_t pairs_max, uint32_t *count)
 {
-    (void)self;
     struct raft_reader reader;
     raft_reader_init(&reader, body);
 

@@ -293,9 +293,8 @@ static enum raft_error decode_packet(const struct raft_serializer *self, struct 
 }
 
 /* [term,type,"..."] and a comma: the type has up to 3 digits, and there are 7 punctuation marks. */
-static size_t entry_bytes_max(const struct raft_serializer *self, uint32_t payload_bytes)
+static size_t entry_bytes_max(const struct raft_serializer *, uint32_t payload_bytes)
 {
-    (void)self;
     return DIGITS_MAX + 3 + 7 + raft_base64_bytes(payload_bytes);
 }
 

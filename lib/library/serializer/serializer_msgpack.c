@@ -132,10 +132,9 @@ static void encode_field(msgpack_packer *packer, const struct raft_body_field *f
     }
 }
 
-static size_t encode_packet(const struct raft_serializer *self, const struct raft_packet *packet,
+static size_t encode_packet(const struct raft_serializer *, const struct raft_packet *packet,
                             void *buffer, size_t bytes)
 {
-    (void)self;
     struct sink sink = {.buffer = buffer, .room = bytes};
     struct raft_body_schema schema = raft_body_schema(packet);
     msgpack_packer packer;
@@ -149,10 +148,9 @@ static size_t encode_packet(const struct raft_serializer *self, const struct raf
     return sink.full ? 0 : sink.used;
 }
 
-static size_t encode_record(const struct raft_serializer *self, const struct raft_entry *entry,
+static size_t encode_record(const struct raft_serializer *, const struct raft_entry *entry,
                             void *buffer, size_t bytes)
 {
-    (void)self;
     struct sink sink = {.buffer = buffer, .room = bytes};
     msgpack_packer packer;
     msgpack_packer_init(&packer, &sink, write_sink);
@@ -187,10 +185,9 @@ static void encode_pair(msgpack_packer *packer, const struct raft_pair *pair)
     }
 }
 
-static size_t encode_dict(const struct raft_serializer *self, const struct raft_dict *dict,
+static size_t encode_dict(const struct raft_serializer *, const struct raft_dict *dict,
                           void *buffer, size_t bytes)
 {
-    (void)self;
     struct sink sink = {.buffer = buffer, .room = bytes};
     msgpack_packer packer;
     msgpack_packer_init(&packer, &sink, write_sink);
@@ -203,9 +200,8 @@ static size_t encode_dict(const struct raft_serializer *self, const struct raft_
     return sink.full ? 0 : sink.used;
 }
 
-static size_t entry_bytes_max(const struct raft_serializer *self, uint32_t payload_bytes)
+static size_t entry_bytes_max(const struct raft_serializer *, uint32_t payload_bytes)
 {
-    (void)self;
     return ENTRY_OVERHEAD + (size_t)payload_bytes;
 }
 

@@ -105,10 +105,8 @@ static void add_self(struct raft_json *answer, struct raft_server *server,
 
 /* A raftctl of another version cannot read the status table. It reads the state from this answer
  * (view/view_probe.c), so these keys must stay. */
-struct raft_json *raft_server_answer_inspect(struct raft_server *server,
-                                             const struct raft_json *request)
+struct raft_json *raft_server_answer_inspect(struct raft_server *server, const struct raft_json *)
 {
-    (void)request;
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
     struct raft_node_status status;
     char digest[24];

@@ -86,10 +86,9 @@ static void note_truncated(void *context, raft_index first)
 }
 
 static void note_installed(void *context, const struct raft_snapshot *snapshot, bool keep_suffix,
-                           uint64_t digest)
+                           uint64_t)
 {
     struct raft_server *server = context;
-    (void)digest;
     if (!keep_suffix) {
         server->changes.log.term = snapshot->term;
         server->changes.log.first = snapshot->index;
@@ -100,10 +99,9 @@ static void note_installed(void *context, const struct raft_snapshot *snapshot, 
     }
 }
 
-static void note_commit(void *context, raft_index commit, raft_index applied)
+static void note_commit(void *context, raft_index commit, raft_index)
 {
     struct raft_server *server = context;
-    (void)applied;
     if (server->changes.log.commit != commit) {
         server->changes.log.commit = commit;
         server->changes.has_unwritten = true;
@@ -112,11 +110,10 @@ static void note_commit(void *context, raft_index commit, raft_index applied)
 }
 
 /* Records the moment of a leader's commit among its messages. Only a leader counts copies. */
-static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t index,
+static void note_trace(void *context, enum raft_trace_code code, raft_id, uint64_t index,
                        uint64_t copies)
 {
     struct raft_server *server = context;
-    (void)peer;
     if (code != RAFT_TRACE_COMMITTED || copies == 0) {
         return;
     }

@@ -128,9 +128,8 @@ void raft_server_control_free(struct raft_server_control **control)
 
 /* -- the verbs ----------------------------------------------------------------------------------*/
 
-static struct raft_json *answer_ping(struct raft_server *server, const struct raft_json *request)
+static struct raft_json *answer_ping(struct raft_server *server, const struct raft_json *)
 {
-    (void)request;
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
     raft_json_add_integer(answer, "id", server->options.node.core.id);
     raft_json_add_integer(answer, "pid", server->publisher.record.pid);
@@ -290,10 +289,9 @@ static struct raft_json *search_runs(struct raft_server_control *control, struct
     return answer;
 }
 
-static struct raft_json *start_terms(struct raft_server *server, const struct raft_json *request,
+static struct raft_json *start_terms(struct raft_server *server, const struct raft_json *,
                                      struct pending *pending)
 {
-    (void)request;
     pending->search = raft_calloc(1, sizeof *pending->search);
     raft_run_search_begin(pending->search, server->node);
     return search_runs(server->control, pending);

@@ -282,11 +282,10 @@ static void note_failed(void *context, enum raft_error error, const char *why)
                      error, why);
 }
 
-static void note_removed(void *context, raft_index index)
+static void note_removed(void *context, raft_index)
 {
     struct raft_server *server = context;
     char text[sizeof RAFT_SERVER_REMOVED + 16];
-    (void)index;
     (void)snprintf(text, sizeof text, "n%u " RAFT_SERVER_REMOVED, server->options.node.core.id);
     raft_errors_handled(server->errors, RAFT_TROUBLE_REMOVED, text);
 }
@@ -312,11 +311,9 @@ static void check_key(struct raft_server *server)
     }
 }
 
-static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t a,
-                       uint64_t b)
+static void note_trace(void *context, enum raft_trace_code code, raft_id, uint64_t a, uint64_t)
 {
     struct raft_server *server = context;
-    (void)peer, (void)b;
     if (code == RAFT_TRACE_TIMEOUT) {
         check_key(server);
     } else if (code == RAFT_TRACE_CONFIG_COMMITTED) {

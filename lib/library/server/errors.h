@@ -29,8 +29,9 @@ const char *raft_errors_path(const struct raft_server_errors *errors);
 void raft_errors_make_absolute(const char *path, char whole[PATH_MAX]);
 
 /* Logs a line: to the callback `lines` if there is one, else to stderr with the node's name. */
+[[gnu::format(printf, 3, 4)]]
 void raft_errors_say(const struct raft_server_errors *errors, enum raft_line_level level,
-                     const char *format, ...) __attribute__((format(printf, 3, 4)));
+                     const char *format, ...);
 
 void raft_errors_handled(struct raft_server_errors *errors, enum raft_server_trouble trouble,
                          const char *text);

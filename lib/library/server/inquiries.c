@@ -36,10 +36,9 @@ void raft_inquiries_finish(struct raft_server *server)
 }
 
 static void finish_read(void *context, enum raft_reply_status status, raft_index index,
-                        struct raft_span result)
+                        struct raft_span)
 {
     struct raft_server_inquiries *inquiries = context;
-    (void)result;
     inquiries->phase = status == RAFT_REPLY_OK ? RAFT_CHECK_STORING : RAFT_CHECK_IDLE;
     inquiries->index = index;
 }

@@ -102,11 +102,9 @@ static uint32_t find_added_trip_ms(const struct raft_leader_link *link)
 }
 
 /* The leader never sends, so input means the end. HTTP also ends a connection that is idle. */
-static void end_connection(evutil_socket_t fd, short what, void *context)
+static void end_connection(evutil_socket_t, short, void *context)
 {
     struct raft_leader_link *link = context;
-    (void)fd;
-    (void)what;
 
     if (raft_clock_ms() - link->connected_ms >= STEADY_MS) {
         link->pause_ms = 0;
@@ -118,11 +116,10 @@ static void end_connection(evutil_socket_t fd, short what, void *context)
     connect_after_pause(link);
 }
 
-static void complete_connection(evutil_socket_t fd, short what, void *context)
+static void complete_connection(evutil_socket_t fd, short, void *context)
 {
     struct raft_leader_link *link = context;
     int error = 0;
-    (void)what;
     if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error}) != 0 ||
         error != 0) {
         fail_connection(link, error);
@@ -134,13 +131,11 @@ static void complete_connection(evutil_socket_t fd, short what, void *context)
     await(link, EV_READ, end_connection, nullptr);
 }
 
-static void begin_connection(evutil_socket_t fd, short what, void *context)
+static void begin_connection(evutil_socket_t, short, void *context)
 {
     struct raft_leader_link *link = context;
     const struct raft_node_address *peer =
         raft_peers_route(raft_network_peers(link->server->options.udp), link->leader);
-    (void)fd;
-    (void)what;
 
     if (peer == nullptr) {
         connect_after_pause(link);

@@ -23,22 +23,17 @@ static void clear_entry_marks(void *context, raft_index first)
 }
 
 /* The log was replaced; entries that stay after the snapshot lose their marks too. */
-static void on_snapshot_installed(void *context, const struct raft_snapshot *snapshot,
-                                  bool keep_suffix, uint64_t digest)
+static void on_snapshot_installed(void *context, const struct raft_snapshot *, bool, uint64_t)
 {
-    (void)snapshot;
-    (void)keep_suffix;
-    (void)digest;
     clear_entry_marks(context, 1);
 }
 
 /* mark_applied() needs the node's present term. Its record in the status table may still have the
  * old one: a single append can bring a new term and also commit entries. With the old term,
  * `raftctl check` would expect these entries in the log of the former leader. */
-static void remember_term(void *context, raft_term from, raft_term to)
+static void remember_term(void *context, raft_term, raft_term to)
 {
     struct raft_server *server = context;
-    (void)from;
     server->marks_term = to;
 }
 
@@ -53,11 +48,10 @@ static void mark_applied(void *context, const struct raft_entry *entry, uint64_t
 }
 
 /* Called before the vote leaves the node. The index of a vote mark is its term. */
-static void mark_vote(void *context, raft_term term, raft_id vote, raft_index acked)
+static void mark_vote(void *context, raft_term term, raft_id vote, raft_index)
 {
     const struct raft_server *server = context;
     const struct raft_shm_mark mark = {.index = term, .value = vote};
-    (void)acked;
     if (vote != 0) {
         raft_shm_mark_write(server->options.shm, server->options.slot, RAFT_SHM_MARK_VOTE, &mark);
     }

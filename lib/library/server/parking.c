@@ -145,9 +145,8 @@ uint64_t raft_parking_end(struct raft_server *server)
 
 /* -- breakpoints --------------------------------------------------------------------------------*/
 
-static uint64_t read_boottime(void *context)
+static uint64_t read_boottime(void *)
 {
-    (void)context;
     return raft_clock_read(CLOCK_BOOTTIME);
 }
 

@@ -12,11 +12,10 @@
 /* A leader sends no acknowledgements, but it counts its own disk for a commit. That is its promise,
  * written before a client gets a result. The commit index may be ahead of this disk, and the term
  * of a leader is always on it. */
-void raft_server_promise_commit(void *context, raft_index from, raft_index to)
+void raft_server_promise_commit(void *context, raft_index, raft_index to)
 {
     struct raft_server_publisher *publisher = context;
     struct raft_node_status status;
-    (void)from;
 
     /* Only a leader of our own Raft makes this promise. No later process reads a private table. */
     if (publisher->record.role != RAFT_ROLE_LEADER || !raft_is_native(publisher->record.unknown) ||

@@ -206,19 +206,17 @@ static void note_leader(void *context, raft_id leader, raft_term term)
 }
 
 /* Only fill_record() sets record.applied, together with the digest that belongs to it. */
-static void note_commit(void *context, raft_index commit, raft_index applied)
+static void note_commit(void *context, raft_index commit, raft_index)
 {
     struct raft_server_publisher *publisher = context;
-    (void)applied;
     publisher->record.commit = commit;
     publisher->has_progress = true;
 }
 
 /* A program reports no substates, so no event refreshes the record when its log grows. */
-static void note_appended(void *context, const struct raft_entry *entry)
+static void note_appended(void *context, const struct raft_entry *)
 {
     struct raft_server_publisher *publisher = context;
-    (void)entry;
     publisher->has_progress |= !raft_is_native(publisher->record.unknown);
 }
 

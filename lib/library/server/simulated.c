@@ -78,10 +78,9 @@ void raft_simulated_found(const struct raft_server_config *config, struct raft_n
     }
 }
 
-static void report_role(void *server, enum raft_role from, enum raft_role to, raft_term term)
+static void report_role(void *server, enum raft_role, enum raft_role to, raft_term term)
 {
     char text[64];
-    (void)from;
     raft_text_format(text, sizeof text, "%s %" PRIu64, raft_role_name(to), term);
     raft_simulated_report(server, RAFT_SIMULATED_ROLE, text);
 }

@@ -15,16 +15,14 @@ enum { DEFAULT_BOUND_MS = 50 }; /* The bound limits the time of one callback. */
 /* For a bound of at least this, the coarse clock is exact enough: it is at most 10 ms late. */
 enum { COARSE_BOUND_MS = 20 };
 
-static uint64_t read_clock(void *context)
+static uint64_t read_clock(void *)
 {
-    (void)context;
     return raft_clock_ns();
 }
 
 /* The coarse clock costs a fifth of the exact clock. It is read four times for each command. */
-static uint64_t read_coarse_clock(void *context)
+static uint64_t read_coarse_clock(void *)
 {
-    (void)context;
     return raft_clock_read(CLOCK_MONOTONIC_COARSE);
 }
 

@@ -102,8 +102,8 @@ void raft_shm_disk_read(const struct raft_shm *shm, uint32_t slot, struct raft_s
 /* -- the cause ----------------------------------------------------------------------------------*/
 
 /* Writes a short text, which may be cut. */
-__attribute__((format(printf, 2, 3))) static void write_text(char text[RAFT_SHM_CAUSE_MORE],
-                                                             const char *format, ...)
+[[gnu::format(printf, 2, 3)]]
+static void write_text(char text[RAFT_SHM_CAUSE_MORE], const char *format, ...)
 {
     va_list list;
     va_start(list, format);

@@ -83,9 +83,8 @@ static uint64_t hash(const void *state)
 
 /* Whether the others may have observed `unknown`, an operation without an answer. */
 static bool matters(const struct raft_history_operation *unknown,
-                    const struct raft_history_operation *operations, uint32_t count)
+                    const struct raft_history_operation *, uint32_t count)
 {
-    (void)operations;
     return count > 0 && unknown->action != RAFT_HISTORY_QUERY && (int64_t)unknown->argument > 0;
 }
 

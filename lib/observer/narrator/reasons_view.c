@@ -44,8 +44,9 @@ bool raft_reasons_frozen(const struct raft_view *view, struct raft_reason *reaso
 }
 
 /* Always returns true, so that an explain function can return its result. */
-__attribute__((format(printf, 3, 4))) static bool
-set_reason(struct raft_reason *reason, enum raft_reason_kind kind, const char *format, ...)
+[[gnu::format(printf, 3, 4)]]
+static bool set_reason(struct raft_reason *reason, enum raft_reason_kind kind, const char *format,
+                       ...)
 {
     va_list list;
     reason->kind = kind;

@@ -25,8 +25,8 @@ struct raft_subject {
 };
 
 /* Adds any sentence, with a space before it if necessary. */
-void raft_say(struct raft_speech speech, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void raft_say(struct raft_speech speech, const char *format, ...);
 
 /* -- elections --------------------------------------------------------------------------------- */
 

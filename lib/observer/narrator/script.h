@@ -136,7 +136,7 @@ void raft_script_send(struct raft_script *script, uint32_t from, uint32_t to,
                       enum raft_script_fate fate, struct raft_script_look look);
 
 /* Returns a node with this status, and a name in the same tone. */
-struct raft_script_node raft_script_status(uint8_t tone, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+struct raft_script_node raft_script_status(uint8_t tone, const char *format, ...);
 
 #endif

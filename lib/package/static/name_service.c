@@ -7,7 +7,7 @@
  */
 #include <nss.h>
 
-__attribute__((constructor)) static void use_built_in_services(void)
+[[gnu::constructor]] static void use_built_in_services(void)
 {
     __nss_configure_lookup("passwd", "files");
     __nss_configure_lookup("group", "files");

@@ -117,11 +117,11 @@ void raft_adapter_requests_take(struct raft_adapter *adapter, const struct raft_
     }
 }
 
-void raft_adapter_submit(struct raft_node *node, const struct raft_session_name *name,
+/* Programs have no sessions. */
+void raft_adapter_submit(struct raft_node *node, const struct raft_session_name *,
                          struct raft_span command, raft_node_done done, void *context)
 {
     struct raft_adapter *adapter = (struct raft_adapter *)node;
-    (void)name; /* Programs have no sessions. */
 
     struct adapter_request *request = make_request(adapter);
     request->done = done;

@@ -91,12 +91,11 @@ static const char *write_text(struct raft_grpc_call *call)
 }
 
 /* A server may answer before it has read the whole request, so the stream need not be closed. */
-static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *context)
+static int on_frame(nghttp2_session *, const nghttp2_frame *frame, void *context)
 {
     struct raft_grpc_call *call = context;
     bool has_content = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
     bool is_last = has_content && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-    (void)session;
     if (!is_last || frame->hd.stream_id != call->stream || call->is_over) {
         return 0;
     }
@@ -123,13 +122,10 @@ static void read_error(struct raft_grpc_call *call, const char *text)
     }
 }
 
-static int on_header(nghttp2_session *session, const nghttp2_frame *frame,
-                     nghttp2_rcbuf *name_buffer, nghttp2_rcbuf *value_buffer, uint8_t flags,
-                     void *context)
+static int on_header(nghttp2_session *, const nghttp2_frame *frame, nghttp2_rcbuf *name_buffer,
+                     nghttp2_rcbuf *value_buffer, uint8_t, void *context)
 {
     struct raft_grpc_call *call = context;
-    (void)session;
-    (void)flags;
     if (frame->hd.stream_id != call->stream) {
         return 0;
     }
@@ -150,12 +146,10 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame,
     return 0;
 }
 
-static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *data,
-                   size_t bytes, void *context)
+static int on_data(nghttp2_session *, uint8_t, int32_t stream, const uint8_t *data, size_t bytes,
+                   void *context)
 {
     struct raft_grpc_call *call = context;
-    (void)session;
-    (void)flags;
 
     if (stream == call->stream) {
         raft_buffer_add(&call->data, data, bytes);
@@ -163,10 +157,9 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, cons
     return 0;
 }
 
-static int on_close(nghttp2_session *session, int32_t stream, uint32_t code, void *context)
+static int on_close(nghttp2_session *, int32_t stream, uint32_t code, void *context)
 {
     struct raft_grpc_call *call = context;
-    (void)session;
 
     if (stream == call->stream && !call->is_over) {
         raft_text_format(call->why, sizeof call->why, "the call was reset with %s",
@@ -212,14 +205,11 @@ const struct raft_grpc_response *raft_grpc_receive(struct raft_grpc_call *call,
 
 /* -- the request ------------------------------------------------------------------------------- */
 
-static ssize_t supply_request(nghttp2_session *session, int32_t stream, uint8_t *to, size_t room,
-                              uint32_t *flags, nghttp2_data_source *source, void *context)
+static ssize_t supply_request(nghttp2_session *, int32_t, uint8_t *to, size_t room, uint32_t *flags,
+                              nghttp2_data_source *, void *context)
 {
     struct raft_grpc_call *call = context;
     size_t bytes = MIN(room, call->request.bytes - call->framed);
-    (void)session;
-    (void)stream;
-    (void)source;
 
     memcpy(to, call->request.data + call->framed, bytes);
     call->framed += bytes;

@@ -83,10 +83,8 @@ static void set_events(const struct raft_probe *probe, int fd, uint32_t events, 
     }
 }
 
-static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *probe, void *unused)
+static int watch_socket(CURL *, curl_socket_t fd, int what, void *probe, void *)
 {
-    (void)easy;
-    (void)unused;
     uint32_t in = what == CURL_POLL_IN || what == CURL_POLL_INOUT ? EPOLLIN : 0;
     uint32_t out = what == CURL_POLL_OUT || what == CURL_POLL_INOUT ? EPOLLOUT : 0;
     set_events(probe, fd, in | out, OF_CURL);
@@ -116,10 +114,9 @@ void raft_probe_prepare_sockets(struct raft_probe *probe, raft_probe_preparer *p
     probe->prepare = prepare;
 }
 
-static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *to)
+static curl_socket_t open_socket(void *context, curlsocktype, struct curl_sockaddr *to)
 {
     const struct raft_probe *probe = context;
-    (void)purpose;
     int fd = socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
     if (fd >= 0 && probe->prepare != nullptr) {
         probe->prepare(fd, &to->addr, to->addrlen);
@@ -153,11 +150,10 @@ static void set_outcome(struct ask *ask, const char *failure, bool is_success)
 }
 
 /* libcurl's write callback: its items have one byte. Returns 0 to end the transfer. */
-static size_t append_received(char *data, size_t item_bytes, size_t bytes, void *context)
+static size_t append_received(char *data, size_t, size_t bytes, void *context)
 {
     struct ask *ask = context;
     struct raft_span *kept = &ask->answer.text.bytes;
-    (void)item_bytes;
     char *input = bytes <= RAFT_PROBE_ANSWER_MAX - kept->bytes
                       ? realloc(ask->received, kept->bytes + bytes + 1)
                       : nullptr;
@@ -175,11 +171,10 @@ static size_t append_received(char *data, size_t item_bytes, size_t bytes, void 
 
 /* libcurl's header callback. Notes whether the header is complete, because libcurl reports no error
  * if the connection ends within it. */
-static size_t on_header_line(char *line, size_t item_bytes, size_t bytes, void *context)
+static size_t on_header_line(char *line, size_t, size_t bytes, void *context)
 {
     struct ask *ask = context;
     bool is_status = bytes >= strlen("HTTP/") && memcmp(line, "HTTP/", strlen("HTTP/")) == 0;
-    (void)item_bytes;
     bool is_blank = line[0] == '\r' || line[0] == '\n';
     ask->has_head = !is_status && (ask->has_head || is_blank); /* A status line begins a new one. */
     return bytes;

@@ -168,10 +168,9 @@ static void add_value(struct raft_buffer *values, const char *value, size_t byte
 
 /* PCRE2 calls this at each step of a search. Ends the search at its limit. PCRE2's own limit
  * begins again at each place in the text, so it does not bound the time. */
-static int count_step(pcre2_callout_block *block, void *context)
+static int count_step(pcre2_callout_block *, void *context)
 {
     struct field_search *search = context;
-    (void)block;
     if (++search->steps % STEPS_PER_CHECK != 0) {
         return 0;
     }

@@ -10,12 +10,12 @@
 #include "base/processor.h"
 #include "base/units.h"
 
-#define COPIED  __attribute__((section("inside"), used))
-#define INLINED static inline __attribute__((always_inline))
+#define COPIED  [[gnu::section("inside"), gnu::used]]
+#define INLINED [[gnu::always_inline]] static inline
 
 /* The linker defines them for a section with such a name. */
-extern const char __start_inside[] __attribute__((visibility("hidden")));
-extern const char __stop_inside[] __attribute__((visibility("hidden")));
+[[gnu::visibility("hidden")]] extern const char __start_inside[];
+[[gnu::visibility("hidden")]] extern const char __stop_inside[];
 
 typedef long clock_function(int id, struct timespec *time);
 

@@ -31,10 +31,8 @@ struct raft_relay_attempt {
     bool is_ready;               /* it may have a connection */
 };
 
-static void note_ready(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+static void note_ready(struct raft_relay *, struct raft_relay_watch *watch, uint32_t)
 {
-    (void)relay;
-    (void)events;
     ((struct raft_relay_attempt *)watch)->is_ready = true;
 }
 

@@ -565,11 +565,9 @@ static int64_t make_call(struct raft_relay_call *call)
     return result;
 }
 
-void raft_relay_take_calls(struct raft_relay *relay, struct raft_relay_watch *watch,
-                           uint32_t events)
+void raft_relay_take_calls(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t)
 {
     struct raft_sockets_call made;
-    (void)events;
     for (int i = 0; i < CALLS_MAX && raft_sockets_next(watch->fd, &made); i++) {
         struct raft_relay_call call = {.relay = relay, .made = made};
         raft_sockets_answer(watch->fd, &made, make_call(&call));

@@ -358,11 +358,10 @@ void raft_relay_drop_datagrams(struct raft_relay *relay, uint32_t slot)
 /* -- connected sockets ------------------------------------------------------------------------- */
 
 /* Passes on what the program has sent to the proxy, and what the target has answered. */
-static void read_proxy(struct raft_relay *relay, struct raft_relay_watch *proxy, uint32_t events)
+static void read_proxy(struct raft_relay *relay, struct raft_relay_watch *proxy, uint32_t)
 {
     const struct raft_relay_port *own = (struct raft_relay_port *)proxy;
     const struct raft_relay_target program = {.port = own->port, .node = relay->options.self};
-    (void)events;
     for (int i = 0; i < READS_MAX; i++) {
         struct raft_relay_name name = {.bytes = sizeof name.ipv6};
         struct raft_shm_port source;

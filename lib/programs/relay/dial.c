@@ -32,10 +32,9 @@
 
 enum { ACCEPT_MS = 1000 };
 
-static void note_events(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+static void note_events(struct raft_relay *, struct raft_relay_watch *watch, uint32_t events)
 {
     struct stream_socket *end = (struct stream_socket *)watch;
-    (void)relay;
     end->is_readable |= (events & ~(uint32_t)EPOLLOUT) != 0;
     end->is_hung_up |= (events & (EPOLLRDHUP | EPOLLHUP)) != 0;
     end->must_drain |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI)) != 0;

@@ -32,10 +32,8 @@ struct raft_relay_entrance {
     bool is_ready; /* a connection may be waiting */
 };
 
-static void note_ready(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+static void note_ready(struct raft_relay *, struct raft_relay_watch *watch, uint32_t)
 {
-    (void)relay;
-    (void)events;
     ((struct raft_relay_entrance *)watch)->is_ready = true;
 }
 

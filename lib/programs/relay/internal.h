@@ -193,8 +193,9 @@ void raft_relay_watch(const struct raft_relay *relay, struct raft_relay_watch *w
                       uint32_t events);
 /* Closes its descriptor, if it has one. */
 void raft_relay_unwatch(const struct raft_relay *relay, struct raft_relay_watch *watch);
+[[gnu::format(printf, 3, 4)]]
 void raft_relay_report(struct raft_relay *relay, enum raft_relay_report kind, const char *format,
-                       ...) __attribute__((format(printf, 3, 4)));
+                       ...);
 /* Returns the outer relay if a node of another cluster has this local port; else nullptr. */
 struct raft_relay *raft_relay_find_outer(struct raft_relay *relay,
                                          const struct raft_shm_port *port);

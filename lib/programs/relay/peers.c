@@ -83,17 +83,14 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
     return true;
 }
 
-static void read_all_notes(struct raft_relay *relay, struct raft_relay_watch *from, uint32_t events)
+static void read_all_notes(struct raft_relay *relay, struct raft_relay_watch *from, uint32_t)
 {
-    (void)events;
     while (from->fd >= 0 && read_note(relay, from)) {
     }
 }
 
-static void accept_peers(struct raft_relay *relay, struct raft_relay_watch *acceptor,
-                         uint32_t events)
+static void accept_peers(struct raft_relay *relay, struct raft_relay_watch *acceptor, uint32_t)
 {
-    (void)events;
     for (int fd; (fd = accept4(acceptor->fd, nullptr, nullptr, FD_FLAGS)) >= 0;) {
         uint32_t i = 0;
         while (i < RAFT_RELAY_FROM_MAX && relay->from[i].fd >= 0) {
@@ -131,9 +128,8 @@ void raft_relay_read_notes(struct raft_relay *relay)
 }
 
 /* The other relay has ended, and will not answer our offers. */
-static void close_peer(struct raft_relay *relay, struct raft_relay_watch *to, uint32_t events)
+static void close_peer(struct raft_relay *relay, struct raft_relay_watch *to, uint32_t)
 {
-    (void)events;
     raft_relay_unwatch(relay, to);
     raft_relay_drop_datagrams(relay, (uint32_t)(to - relay->to));
     raft_relay_abandon_handshakes(relay, (uint32_t)(to - relay->to));

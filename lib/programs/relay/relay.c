@@ -25,24 +25,19 @@
 
 enum { EVENTS_MAX = 64, CHECK_MS = 1000 };
 
-static void on_timer(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+static void on_timer(struct raft_relay *relay, struct raft_relay_watch *, uint32_t)
 {
-    (void)watch;
-    (void)events;
     relay->timer_at = UINT64_MAX; /* Forces a timerfd_settime(), which clears the event. */
 }
 
-static void on_resumed(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+static void on_resumed(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t)
 {
     struct signalfd_siginfo signal;
-    (void)events;
     relay->was_paused |= read(watch->fd, &signal, sizeof signal) > 0;
 }
 
-static void on_outer(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+static void on_outer(struct raft_relay *relay, struct raft_relay_watch *, uint32_t)
 {
-    (void)watch;
-    (void)events;
     relay->outer->was_paused |= relay->was_paused;
     (void)raft_relay_poll(relay->outer); /* It has no calls and no caller of its own. */
 }

@@ -220,10 +220,8 @@ static void wake_on_next_report(struct raft_relay *relay)
     inbox->look_at = 0;
 }
 
-static void on_report(struct raft_relay *relay, struct raft_relay_watch *watch, uint32_t events)
+static void on_report(struct raft_relay *relay, struct raft_relay_watch *, uint32_t)
 {
-    (void)watch;
-    (void)events;
     raft_relay_read_reports(relay);
 
     uint64_t now = raft_clock_ns();

@@ -190,8 +190,9 @@ raft_id raft_rules_compare_applied(const struct raft_program_applied *first,
 /* Makes a verdict. The arguments after the term are its proofs: messages, as {from, msg_id}. */
 #define VERDICT(name, term, ...)                                                                   \
     (&(struct raft_program_verdict){RAFT_PROGRAM_RULE_##name, term, {__VA_ARGS__}})
+[[gnu::format(printf, 3, 4)]]
 void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdict *verdict,
-                       const char *format, ...) __attribute__((format(printf, 3, 4)));
+                       const char *format, ...);
 /* The words after "message" in a report: its msg_id, or that it has none. */
 const char *raft_rules_describe_id(int64_t id, char text[24]);
 #define ID_TEXT(id) raft_rules_describe_id(id, (char[24]){0})

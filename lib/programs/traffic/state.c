@@ -83,13 +83,12 @@ static void pass_trace(void *context, enum raft_trace_code code, raft_id peer, u
 }
 
 /* Keeps only a verdict on votes or terms. The other rules need the order of the messages, which the
- * traffic of several connections does not show (examiner.h). */
-static void keep_verdict(void *context, const struct raft_program_verdict *verdict,
-                         const char *text)
+ * traffic of several connections does not show (examiner.h). The text is dropped, because it names
+ * messages by ids that the user does not see. */
+static void keep_verdict(void *context, const struct raft_program_verdict *verdict, const char *)
 {
     struct raft_traffic_state *state = context;
     enum raft_program_rule rule = verdict->rule;
-    (void)text; /* It names messages by ids, which the user does not see. */
     bool is_certain = rule == RAFT_PROGRAM_RULE_ONE_VOTE || rule == RAFT_PROGRAM_RULE_VOTE_KEPT ||
                       rule == RAFT_PROGRAM_RULE_TERM_KEPT || rule == RAFT_PROGRAM_RULE_MAJORITY;
 

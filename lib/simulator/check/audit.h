@@ -181,8 +181,8 @@ void raft_audit_destroy(struct raft_audit *audit);
 void raft_audit_feed(struct raft_audit *audit, struct raft_check_event *event);
 
 /* Notes an error; only the first one counts. */
-void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
-    __attribute__((cold, format(printf, 2, 3)));
+[[gnu::cold, gnu::format(printf, 2, 3)]]
+void raft_audit_fail(struct raft_audit *audit, const char *format, ...);
 
 /* Is the event a promise with the same term and vote as the node's previous one? */
 bool raft_audit_repeats(struct raft_audit *audit, const struct raft_check_event *event);

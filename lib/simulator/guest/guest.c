@@ -333,11 +333,10 @@ static void count_situation(struct raft_adapter *adapter, enum raft_situation si
 }
 
 /* Keeps the text of an append with a new entry, so that add_proof() can quote it. */
-static void remember_append(struct raft_adapter *adapter, uint64_t hash,
+static void remember_append(struct raft_adapter *adapter, uint64_t,
                             const struct raft_note_evidence *evidence)
 {
     struct raft_guest *guest = guest_of(adapter);
-    (void)hash;
     guest->entries[guest->entry_count++ % RAFT_GUEST_ENTRIES] = *evidence;
 }
 
@@ -488,13 +487,11 @@ static void compare_entry(struct raft_guest_node *node, const struct raft_entry 
 }
 
 /* Compares the whole log of a new leader: it must have all committed entries. */
-static void compare_leader_log(void *context, enum raft_role from, enum raft_role to,
-                               raft_term term)
+static void compare_leader_log(void *context, enum raft_role, enum raft_role to, raft_term term)
 {
     struct raft_guest_node *node = context;
     struct raft_node_status status;
     struct raft_entry entry;
-    (void)from;
     if (to != RAFT_ROLE_FOLLOWER) {
         node->told.has_led = to == RAFT_ROLE_LEADER;
     }
@@ -512,11 +509,9 @@ static void compare_leader_log(void *context, enum raft_role from, enum raft_rol
 }
 
 /* Notes that a vote for another node was understood, so votes can be checked. */
-static void note_promise(void *context, raft_term term, raft_id vote, raft_index acked)
+static void note_promise(void *context, raft_term, raft_id vote, raft_index)
 {
     struct raft_guest_node *node = context;
-    (void)term;
-    (void)acked;
     node->guest->has_vote |= vote != 0 && vote != node->adapter.id;
 }
 
@@ -555,9 +550,8 @@ static void note_applied(void *context, const struct raft_entry *entry, uint64_t
     raft_live_apply(node->guest->live, &applied);
 }
 
-static void note_term(void *context, raft_term from, raft_term to)
+static void note_term(void *context, raft_term, raft_term to)
 {
-    (void)from;
     ((struct raft_guest_node *)context)->term = to;
 }
 

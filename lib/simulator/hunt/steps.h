@@ -39,8 +39,8 @@ struct story_word {
 
 /* Writes one or more lines of the story. If no client can send requests, it leaves out those with
  * `ask`, so that a seed has the same faults with and without them. */
-void raft_hunt_step(struct story_writer *writer, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void raft_hunt_step(struct story_writer *writer, const char *format, ...);
 /* Lists a scene that ends with the newest line. */
 void raft_hunt_add_scene(struct story_writer *writer, const struct raft_hunt_scene *scene);
 uint32_t raft_hunt_below(struct story_writer *writer, uint32_t bound);

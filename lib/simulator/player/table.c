@@ -375,10 +375,9 @@ static void note_substate(void *context, enum raft_substate substate)
     }
 }
 
-static void note_commit(void *context, raft_index commit, raft_index applied)
+static void note_commit(void *context, raft_index commit, raft_index)
 {
     const struct raft_player_node *shown = context;
-    (void)applied;
     if (shown->player->observer != nullptr && shown->player->observer->commit != nullptr) {
         shown->player->observer->commit(shown->player->observer->context, shown->id, commit);
     }
@@ -411,21 +410,18 @@ static void note_truncated(void *context, raft_index first)
     }
 }
 
-static void note_config(void *context, raft_index index, const struct raft_config *config,
-                        bool committed)
+static void note_config(void *context, raft_index index, const struct raft_config *config, bool)
 {
     const struct raft_player_node *shown = context;
-    (void)committed;
     if (shown->player->observer != nullptr && shown->player->observer->config != nullptr) {
         shown->player->observer->config(shown->player->observer->context, shown->id, index, config);
     }
 }
 
 static void note_installed(void *context, const struct raft_snapshot *snapshot, bool keep_suffix,
-                           uint64_t digest)
+                           uint64_t)
 {
     const struct raft_player_node *shown = context;
-    (void)digest;
     if (shown->player->observer != nullptr && shown->player->observer->installed != nullptr) {
         shown->player->observer->installed(shown->player->observer->context, shown->id, snapshot,
                                            keep_suffix);

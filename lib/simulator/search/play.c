@@ -20,9 +20,8 @@ double raft_search_clock(void)
     return (double)raft_clock_ns() / 1e9;
 }
 
-void raft_search_note_interrupt(int number)
+void raft_search_note_interrupt(int)
 {
-    (void)number;
     raft_guest_is_interrupted = 1;
 }
 

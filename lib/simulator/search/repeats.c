@@ -47,9 +47,8 @@ static uint64_t count_text(const char *text)
 }
 
 /* A line is "[  875.004] n1 append refused to n3 after entry 4". Its time is not compared. */
-static void print_unless_repeated(void *context, const char *line)
+static void print_unless_repeated(void *, const char *line)
 {
-    (void)context;
     uint64_t count = count_text(line + strcspn(line, "]"));
     if (count < REPEATS_MAX) {
         repeats.print(repeats.print_context, line);

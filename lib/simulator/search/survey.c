@@ -23,8 +23,8 @@ struct surveyor {
     struct raft_search_tally *tally;
 };
 
-__attribute__((format(printf, 2, 3))) static void warn(const struct surveyor *surveyor,
-                                                       const char *format, ...)
+[[gnu::format(printf, 2, 3)]]
+static void warn(const struct surveyor *surveyor, const char *format, ...)
 {
     const struct raft_search_listener *listener = &surveyor->survey->listener;
     char text[RAFT_GUEST_TEXT];

@@ -36,12 +36,10 @@ static void add_peer(struct raft_peers *peers, raft_id id)
 }
 
 /* Forgets removed nodes, unless the cluster file lists them, and adds all members. */
-static void note_config(void *context, raft_index index, const struct raft_config *config,
-                        bool committed)
+static void note_config(void *context, raft_index, const struct raft_config *config, bool committed)
 {
     struct raft_sim_addresses *addresses = context;
     struct raft_peers *peers = &addresses->peers;
-    (void)index;
 
     /* The loop runs backwards, because it removes from the table. */
     for (uint32_t i = peers->count; i-- > 0;) {

@@ -352,10 +352,9 @@ static void report_term_stored(void *context, uint64_t seq)
     raft_node_term_stored(hash_and_get_node(context, seq), seq);
 }
 
-static void report_entries(void *context, bool is_for_host, uint64_t token, enum raft_error error,
+static void report_entries(void *context, bool, uint64_t token, enum raft_error error,
                            const struct raft_entry *entries, uint32_t count)
 {
-    (void)is_for_host;
     raft_node_entries(hash_and_get_node(context, token), token, error, entries, count);
 }
 

@@ -113,8 +113,8 @@ struct raft_sim_process *raft_sim_process(struct raft_sim *sim, raft_id id);
 void raft_sim_deliver(struct raft_sim *sim, struct raft_sim_datagram *datagram);
 /* Stops the world with a finding of this checker, unless it has failed already or the checker is
  * in options.without. The checker must outlive the world. */
-void raft_sim_fail(struct raft_sim *sim, const struct raft_check *checker, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void raft_sim_fail(struct raft_sim *sim, const struct raft_check *checker, const char *format, ...);
 /* Adds a value to the hash of the run. */
 void raft_sim_hash_add(struct raft_sim *sim, uint64_t value);
 /* Draws a time in [min, max]; choice 0 is min. */
@@ -204,8 +204,9 @@ void raft_sim_read_by_lease(struct raft_sim *sim);
 
 /* trace.c */
 bool raft_sim_traces(const struct raft_sim *sim, enum raft_sim_topic topic);
+[[gnu::format(printf, 4, 5)]]
 void raft_sim_trace(struct raft_sim *sim, enum raft_sim_topic topic, raft_id id, const char *format,
-                    ...) __attribute__((format(printf, 4, 5)));
+                    ...);
 void raft_sim_trace_message(struct raft_sim *sim, raft_id id, const char *verb, bool is_input,
                             const struct raft_message *message);
 

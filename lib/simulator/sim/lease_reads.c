@@ -37,11 +37,10 @@ void raft_sim_read_by_lease(struct raft_sim *sim)
 /* Fails if the old leader answers at once (sim->is_in_lease_read) with outdated data. Only a leader
  * with a lease answers at once; the others ask a quorum first and learn the new term. */
 static void judge_answer(void *context, enum raft_reply_status status, raft_index index,
-                         struct raft_span result)
+                         struct raft_span)
 {
     struct raft_sim_process *process = context;
     struct raft_sim *sim = process->sim;
-    (void)result;
     if (!sim->is_in_lease_read || status != RAFT_REPLY_OK || index >= sim->audit->committed.count) {
         return;
     }

@@ -149,9 +149,8 @@ static bool run_candidate(struct work *work)
     return true;
 }
 
-static void count_line(void *lines, const char *text)
+static void count_line(void *lines, const char *)
 {
-    (void)text;
     ++*(uint64_t *)lines;
 }
 

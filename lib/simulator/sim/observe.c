@@ -275,10 +275,9 @@ static void on_differs(void *context, const struct raft_node_difference *differe
     }
 }
 
-static void on_failed(void *context, enum raft_error error, const char *why)
+static void on_failed(void *context, enum raft_error, const char *why)
 {
     const struct raft_sim_process *process = context;
-    (void)error;
     bool are_checks_on = process->sim->audit->without != RAFT_SIM_UNCHECKED;
     if (!process->sim->options.forged && are_checks_on) {
         raft_audit_fail(process->sim->audit, "n%u ends: %s", process->id, why);

@@ -546,10 +546,9 @@ static uint64_t get_entropy(void *context)
 }
 
 static void trace_answer(void *context, enum raft_reply_status status, raft_index index,
-                         struct raft_span result)
+                         struct raft_span)
 {
     struct raft_sim_process *process = context;
-    (void)result;
 
     /* A process that has died runs to the end of the step, but no answer leaves it. */
     if (process->dead) {

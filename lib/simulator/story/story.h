@@ -89,11 +89,11 @@ struct raft_story {
 };
 
 /* Notes an error, if it is the first one, and returns false. */
-bool raft_story_fail(struct raft_story *story, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+bool raft_story_fail(struct raft_story *story, const char *format, ...);
 /* Notes a warning. Prints it on stderr if the story is copied, or played first for a player. */
-void raft_story_warn(struct raft_story *story, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void raft_story_warn(struct raft_story *story, const char *format, ...);
 
 /* story_commands.c: executes the words of one line. */
 bool raft_story_execute(struct raft_story *story);
@@ -132,8 +132,8 @@ bool raft_story_elect(struct raft_story *story);
 bool raft_story_sender(struct raft_story *story);
 bool raft_story_clock(struct raft_story *story);
 /* Plays another command. This replaces story->words, so the caller must have read them before. */
-bool raft_story_do(struct raft_story *story, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+bool raft_story_do(struct raft_story *story, const char *format, ...);
 /* Enough time for a request and its reply, each with a write. */
 raft_time raft_story_round_trip(const struct raft_story *story);
 

@@ -499,12 +499,11 @@ static void note_read(const struct asked_request *read, const struct answer *ans
     }
 }
 
-static void on_answer(void *context, enum raft_reply_status status, raft_index index,
+static void on_answer(void *context, enum raft_reply_status status, raft_index,
                       struct raft_span bytes)
 {
     struct asked_request *request = context;
     struct raft_sim *sim = request->process->sim;
-    (void)index;
 
     /* A dead process sends nothing more, so no client would get this answer. */
     if (request->process->dead) {

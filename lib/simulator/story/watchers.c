@@ -41,10 +41,9 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
     }
 }
 
-static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term term)
+static void on_role(void *context, enum raft_role from, enum raft_role to, raft_term)
 {
     struct raft_story_watcher *watcher = context;
-    (void)term;
 
     if (to == RAFT_ROLE_LEADER) {
         watcher->seen |= 1U << RAFT_STORY_LEAD;

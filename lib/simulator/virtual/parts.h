@@ -77,8 +77,9 @@ struct raft_template {
     "links are only for reading: link only what the nodes read, and let each node create the rest"
 
 /* Fills *end and returns false. */
+[[gnu::format(printf, 3, 4)]]
 bool raft_virtual_fail(struct raft_virtual_end *end, enum raft_virtual_cause cause,
-                       const char *format, ...) __attribute__((format(printf, 3, 4)));
+                       const char *format, ...);
 
 /* in_memory: prefers /dev/shm. False: *end says why. */
 [[nodiscard]] bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory,

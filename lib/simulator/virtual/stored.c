@@ -60,10 +60,9 @@ static bool is_from_script(const char *path, size_t bytes)
     return is_same;
 }
 
-static int is_stored(const char *path, const struct stat *about, int kind, struct FTW *place)
+static int is_stored(const char *path, const struct stat *about, int kind, struct FTW *)
 {
     size_t bytes = (size_t)about->st_size;
-    (void)place;
     return kind == FTW_F && bytes > 0 && !is_from_recipe(path, bytes) &&
            !is_from_script(path, bytes);
 }

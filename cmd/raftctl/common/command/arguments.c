@@ -45,9 +45,8 @@ void check_file(const struct call *call, const char *path)
     }
 }
 
-void check_nothing_more(struct call *call)
+void check_nothing_more(struct call *)
 {
-    (void)call;
 }
 
 void check_targets(struct call *call)

@@ -175,16 +175,17 @@ void must_succeed(const struct call *call, enum raft_error error, const char *me
 /* -- what commands share (call.c) -- */
 
 /* Prints "raftctl: VERB: sentence" to stderr and returns code. */
-int complain(const struct call *call, int code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+int complain(const struct call *call, int code, const char *format, ...);
 
 /* Prints a notice to stderr unless -q or --json is given. */
-void say(const struct call *call, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void say(const struct call *call, const char *format, ...);
 
 /* Prints a warning to stderr, also with --json. Prints nothing with -q. In a script, `run` prints
  * it, because `expect` and `let` read the command's stderr too. */
-void call_warn(const struct call *call, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void call_warn(const struct call *call, const char *format, ...);
 
 /* Says that the cluster is frozen, unless the dashboard runs this command and shows that itself. */
 void say_frozen(const struct call *call, const char *advice);
@@ -260,8 +261,8 @@ int call_stored_node(const struct call *call, const struct raft_spec *spec, cons
                      raft_id *id);
 
 /* Asks a question on the terminal unless --yes is given. Without a yes it ends the program. */
-void call_confirm(const struct call *call, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void call_confirm(const struct call *call, const char *format, ...);
 
 /* Returns --timeout in milliseconds. */
 uint32_t call_timeout(const struct call *call, uint32_t fallback_ms);
@@ -328,9 +329,9 @@ void print_seq(const struct call *call, const char *what, uint64_t seq);
 
 /* Prints the result of a change: "what  seq N", JSON with --json, only the seq with -q. answer
  * nullptr: there was nothing to change, and seq is null. */
+[[gnu::format(printf, 4, 5)]]
 void print_change(const struct call *call, const struct raft_json *answer,
-                  const struct raft_target *target, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+                  const struct raft_target *target, const char *format, ...);
 
 /* -- the commands (cmd_*.c) -- */
 extern const struct command command_up, command_down, command_ls, command_use, command_path,

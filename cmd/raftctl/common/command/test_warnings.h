@@ -54,36 +54,37 @@ void test_prepare(const struct raft_ledger_line *line, struct raft_ledger_prepar
 
 /* Opens an entry before some work. Unless test_close() follows with the same key, the test fails
  * with this text. */
-void test_open(const char *key, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void test_open(const char *key, const char *format, ...);
 
 /* Closes an entry with its result. If it is closed already, its first result stays. */
-void test_close(const char *key, enum raft_ledger_mark result, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void test_close(const char *key, enum raft_ledger_mark result, const char *format, ...);
 
 /* Closes an entry as FAILED, which no allowance excuses. The key may be nullptr. */
-void test_fail(const char *key, int code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void test_fail(const char *key, int code, const char *format, ...);
 
 /* Enters a result for which no entry was opened. */
-void test_record(enum test_result result, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void test_record(enum test_result result, const char *format, ...);
 
 /* Says that this process will print the test's verdict to its stderr. Commands that have the same
  * stderr then only record their warnings and notes, so that each appears once. */
 void test_announce_summary(void);
 
 /* Prints a warning like call_warn(), and records it. */
-void test_warn(const struct call *call, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void test_warn(const struct call *call, const char *format, ...);
 
 /* Records a warning, but prints it only if stderr is a terminal. Use it for commands whose output
  * existing tests compare, because `run` in bats captures stderr too. */
-void test_warn_on_terminal(const struct call *call, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void test_warn_on_terminal(const struct call *call, const char *format, ...);
 
 /* Prints and records a note, which fails no test. */
-void test_note(const struct call *call, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void test_note(const struct call *call, const char *format, ...);
 
 /* Notes that the test has taken this step, and returns whether it had done so before.
  * Outside a test it returns false. */

@@ -42,8 +42,8 @@ struct table {
 void table_init(struct table *table, uint32_t columns);
 /* The same with a row of headings; nullptr ends them. */
 void table_begin(struct table *table, const char *const *headings);
-void table_add(struct table *table, enum colour colour, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void table_add(struct table *table, enum colour colour, const char *format, ...);
 /* Prints the table and frees it. */
 void table_print(struct table *table, FILE *file, bool colour);
 void table_free(struct table *table);

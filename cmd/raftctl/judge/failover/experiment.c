@@ -33,11 +33,10 @@ static bool send_get(void *context, struct client_request *get)
     return failover_writer_read(&reader->run->writer, get, reader->run->subject.has_stale_reads);
 }
 
-static bool may_read_on(void *context, const struct client_request *get, bool has_counted)
+static bool may_read_on(void *context, const struct client_request *, bool has_counted)
 {
     struct write_reader *reader = context;
     struct experiment *run = reader->run;
-    (void)get;
 
     reader->failures = has_counted ? 0 : reader->failures + 1;
     if (reader->failures >= READS_MAX * run->before.nodes.count) {

@@ -22,9 +22,8 @@
 
 enum { PERIOD_MS = 10, TAIL_BYTES = 1024 };
 
-static void end_group(int signal_number)
+static void end_group(int)
 {
-    (void)signal_number;
     (void)kill(0, SIGKILL); /* It includes this process. */
 }
 

@@ -97,10 +97,9 @@ static const struct raft_tree *get_items(const struct raft_tree *exercise, const
 
 /* Adds [index, term, key, value] of a put for the page, because a recording has no values. An entry
  * that changes the members gets the key "". */
-static void add_entry_value(void *values, raft_id id, const struct raft_entry *entry)
+static void add_entry_value(void *values, raft_id, const struct raft_entry *entry)
 {
     struct raft_kv_command command = {.key = {"", 0}, .value = {"", 0}};
-    (void)id;
     if (entry->type == RAFT_ENTRY_CONFIG ||
         (raft_kv_decode(raft_node_command(entry), &command) && command.op == RAFT_KV_PUT)) {
         struct raft_json *one = raft_json_add_array(values, nullptr);

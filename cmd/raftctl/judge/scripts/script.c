@@ -26,8 +26,8 @@ struct parsing {
     size_t message_bytes;
 };
 
-static bool fail(struct parsing *parsing, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+static bool fail(struct parsing *parsing, const char *format, ...);
 
 static bool fail(struct parsing *parsing, const char *format, ...)
 {

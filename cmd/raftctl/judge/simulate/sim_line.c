@@ -77,8 +77,8 @@ static const struct line_verb verbs[] = {
 
 static int run_words(struct sim_line *line, char **words);
 static int run_as_story_command(struct sim_line *line, char **words);
-static int fail(struct sim_line *line, int code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+static int fail(struct sim_line *line, int code, const char *format, ...);
 static int print_position(struct sim_line *line, const char *what);
 static void print_messages_in_flight(struct sim_line *line);
 
@@ -430,14 +430,13 @@ static void print_messages_in_flight(struct sim_line *line)
 }
 
 /* Prints the terms of each node's last entries, "n1  1 1 2 | 4", with | after the commit index. */
-static int run_log(struct sim_line *line, char **words)
+static int run_log(struct sim_line *line, char **)
 {
     raft_term terms[TERMS_MAX];
     struct raft_sim *sim = raft_player_world(line->player);
     struct raft_shm_node node;
     uint64_t life;
     const struct raft_shm *shm = raft_player_table(line->player, &life);
-    (void)words;
 
     for (raft_id id = 1; sim != nullptr && id <= raft_sim_nodes(sim); id++) {
         (void)raft_shm_node_read(shm, id - 1, &node); /* Zeros: it has no log. */
@@ -503,9 +502,8 @@ static int run_save(struct sim_line *line, char **words)
     return EXIT_DONE;
 }
 
-static int run_help(struct sim_line *line, char **words)
+static int run_help(struct sim_line *line, char **)
 {
-    (void)words;
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         char usage[60];
         (void)snprintf(usage, sizeof usage, "%s %s", verbs[i].name, verbs[i].usage);

@@ -133,13 +133,13 @@ static int run_dashboard(const struct call *call, const struct top_source *sourc
     return code;
 }
 
-static void read_world(void *context, const struct top_needs *needs, struct top_model *model)
+/* Reads all details, whichever the dashboard needs, because they are at hand. */
+static void read_world(void *context, const struct top_needs *, struct top_model *model)
 {
     struct sim_top *top = context;
     uint64_t table_version;
     const struct raft_shm *shm = raft_player_table(top->line.player, &table_version);
     struct raft_sim *sim = raft_player_world(top->line.player);
-    (void)needs; /* All details are at hand. */
 
     /* The player has replaced its table, so the events are read again from the first one. */
     if (table_version != top->table_version) {

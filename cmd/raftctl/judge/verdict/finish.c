@@ -199,9 +199,8 @@ void finish_keep(const struct call *call, const struct test_end *end)
     fputs(kept.places, end->out);
 }
 
-static int show_cluster(struct call *call, const struct test_end *end)
+static int show_cluster(struct call *call, const struct test_end *)
 {
-    (void)end;
     if (call_open(call, true) == EXIT_DONE && view_runs(call->view)) {
         keep_show(call);
     }

@@ -132,10 +132,8 @@ bool log_end_is_related(const struct log_end *end, const struct log_end *other)
     return end->founding == 0 || other->founding == 0 || end->founding == other->founding;
 }
 
-static void discard_output(void *context, struct raft_span piece)
+static void discard_output(void *, struct raft_span)
 {
-    (void)context;
-    (void)piece;
 }
 
 int backup_run_raftnode(const struct call *call, char *const *argv, int output)

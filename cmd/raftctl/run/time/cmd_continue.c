@@ -46,9 +46,8 @@ static bool has_freezing_breakpoint(const struct call *call)
 }
 
 /* With node 0, a BREAK event is no hit: the breakpoint was added or removed. */
-static bool is_freezing_hit(const struct raft_shm_event *event, const struct waiting *waiting)
+static bool is_freezing_hit(const struct raft_shm_event *event, const struct waiting *)
 {
-    (void)waiting;
     return event->type == RAFT_SHM_EVENT_BREAK && event->node != 0 &&
            event->data.action == RAFT_BREAK_FREEZE;
 }

@@ -24,8 +24,8 @@ struct place {
 };
 
 /* Offers the draft in which `count` words from this place on are replaced. */
-__attribute__((format(printf, 4, 5))) static void offer(const struct place *place, int count,
-                                                        int cost, const char *format, ...)
+[[gnu::format(printf, 4, 5)]]
+static void offer(const struct place *place, int count, int cost, const char *format, ...)
 {
     char text[DRAFT_TEXT];
     va_list list;

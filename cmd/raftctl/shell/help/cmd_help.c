@@ -400,9 +400,8 @@ static void print_page_names(void)
     }
 }
 
-void help_print_names(struct call *call)
+void help_print_names(struct call *)
 {
-    (void)call;
     for (uint32_t i = 0; i < commands_count; i++) {
         if ((commands[i]->flags & COMMAND_HIDDEN) == 0) {
             puts(commands[i]->name);

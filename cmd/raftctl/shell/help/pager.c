@@ -11,9 +11,8 @@
 #include "children/child.h"
 #include "control/exits.h"
 
-static void ignore_signal(int signal)
+static void ignore_signal(int)
 {
-    (void)signal;
 }
 
 /* Returns false if there is no pager, or it has failed before reading the text. */

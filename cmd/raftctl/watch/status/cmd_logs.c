@@ -388,7 +388,7 @@ static int print_all(const struct call *call, struct sources *sources, int64_t s
 /* Sleeps until something changes in the watched folders. False: standard output was closed. */
 static bool wait_for_change(int fd)
 {
-    char buffer[4096] __attribute__((aligned(__alignof__(struct inotify_event))));
+    alignas(struct inotify_event) char buffer[4096];
     struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, output_reader()};
     if (poll(fds, 2, -1) < 0) {
         return errno == EINTR;

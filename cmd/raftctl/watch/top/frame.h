@@ -94,8 +94,8 @@ void top_pen_rune(struct top_pen *pen, uint8_t style, uint32_t rune);
 void top_pen_repeat(struct top_pen *pen, uint8_t style, uint32_t rune, int count);
 /* Writes '?' for control characters and for characters that the terminal cannot show. */
 void top_pen_text(struct top_pen *pen, uint8_t style, const char *text);
-void top_pen_format(struct top_pen *pen, uint8_t style, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void top_pen_format(struct top_pen *pen, uint8_t style, const char *format, ...);
 /* Writes text into a field of `width` columns. A negative width aligns it to the right. */
 void top_pen_field(struct top_pen *pen, uint8_t style, const char *text, int width);
 

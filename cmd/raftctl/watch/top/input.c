@@ -682,9 +682,8 @@ static void press_page(struct top_model *model, uint32_t key, struct top_request
 }
 
 /* The filter takes effect with each key; Esc clears it. */
-static void press_filter(struct top_model *model, uint32_t key, struct top_request *request)
+static void press_filter(struct top_model *model, uint32_t key, struct top_request *)
 {
-    (void)request;
     if (key == TOP_KEY_ENTER || key == '\n') {
         model->mode = TOP_MODE_NODES;
         return;

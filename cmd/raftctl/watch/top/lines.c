@@ -49,8 +49,9 @@ struct summary {
 };
 
 /* Adds a piece to the summary, unless it is empty. */
-__attribute__((format(printf, 4, 5))) static void add_piece(struct summary *summary, enum rank rank,
-                                                            uint8_t style, const char *format, ...)
+[[gnu::format(printf, 4, 5)]]
+static void add_piece(struct summary *summary, enum rank rank, uint8_t style, const char *format,
+                      ...)
 {
     ASSERT(summary->count < PIECES_MAX);
     struct summary_piece *piece = &summary->pieces[summary->count];

@@ -16,8 +16,8 @@
 enum { LABEL_WIDTH = 9 };
 
 /* Writes a label and a value, and moves the pen to the next row. */
-__attribute__((format(printf, 3, 4))) static void add_line(struct top_pen *pen, const char *label,
-                                                           const char *format, ...)
+[[gnu::format(printf, 3, 4)]]
+static void add_line(struct top_pen *pen, const char *label, const char *format, ...)
 {
     char text[TOP_FRAME_WIDTH_MAX];
     va_list list;

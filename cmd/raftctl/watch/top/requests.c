@@ -105,15 +105,13 @@ static bool is_true_of_all(const struct top_model *model,
     return is_true;
 }
 
-static bool is_frozen(const struct top_model *model, const struct raft_view_node *node)
+static bool is_frozen(const struct top_model *, const struct raft_view_node *node)
 {
-    (void)model;
     return node->frozen;
 }
 
-static bool is_paused(const struct top_model *model, const struct raft_view_node *node)
+static bool is_paused(const struct top_model *, const struct raft_view_node *node)
 {
-    (void)model;
     return node->process == RAFT_SHM_PROCESS_PAUSED;
 }
 

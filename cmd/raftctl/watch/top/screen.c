@@ -95,9 +95,8 @@ void top_screen_abandon(void)
 
 /* Restores the terminal and the former handler. A signal that an instruction caused is raised again
  * when this function returns; others are raised here. */
-static void restore_and_die(int number, siginfo_t *info, void *context)
+static void restore_and_die(int number, siginfo_t *info, void *)
 {
-    (void)context;
     top_screen_abandon();
     disarm_restore();
     if (info->si_code <= 0) { /* sent by a process, as with kill() or abort() */

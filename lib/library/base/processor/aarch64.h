@@ -64,15 +64,16 @@ static inline void raft_registers_set(pid_t thread, struct raft_registers regist
     ptrace(PTRACE_SETREGSET, thread, (long)NT_ARM_SYSTEM_CALL, &call);
 }
 
-static inline __attribute__((always_inline)) uintptr_t raft_processor_here(void)
+[[gnu::always_inline]]
+static inline uintptr_t raft_processor_here(void)
 {
     uintptr_t here;
     __asm__ volatile("adr %0, ." : "=r"(here));
     return here;
 }
 
-static inline __attribute__((always_inline)) long raft_processor_read_clock(long id, void *time,
-                                                                            long mark)
+[[gnu::always_inline]]
+static inline long raft_processor_read_clock(long id, void *time, long mark)
 {
     long result;
     __asm__ volatile("mov x8, %1; mov x0, %2; mov x1, %3; mov x2, %4; svc #0; mov x2, #0\n"

@@ -29,14 +29,12 @@ struct raft_registers {
     uint64_t instruction, stack;
 };
 
-static inline void raft_registers_get(pid_t thread, struct raft_registers *registers)
+static inline void raft_registers_get(pid_t, struct raft_registers *)
 {
-    (void)thread, (void)registers;
 }
 
-static inline void raft_registers_set(pid_t thread, struct raft_registers registers)
+static inline void raft_registers_set(pid_t, struct raft_registers)
 {
-    (void)thread, (void)registers;
 }
 
 static inline uintptr_t raft_processor_here(void)
@@ -44,9 +42,8 @@ static inline uintptr_t raft_processor_here(void)
     return (uintptr_t)__builtin_return_address(0);
 }
 
-static inline long raft_processor_read_clock(long id, void *time, long mark)
+static inline long raft_processor_read_clock(long, void *, long)
 {
-    (void)id, (void)time, (void)mark;
     return -1;
 }
 

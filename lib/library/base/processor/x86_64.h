@@ -57,7 +57,8 @@ static inline void raft_registers_set(pid_t thread, struct raft_registers regist
 }
 
 /* Returns the address of the calling code. */
-static inline __attribute__((always_inline)) uintptr_t raft_processor_here(void)
+[[gnu::always_inline]]
+static inline uintptr_t raft_processor_here(void)
 {
     uintptr_t here;
     __asm__ volatile("lea 0(%%rip), %0" : "=r"(here));
@@ -66,8 +67,8 @@ static inline __attribute__((always_inline)) uintptr_t raft_processor_here(void)
 
 /* Makes the system call clock_gettime with a third argument, which a seccomp filter can recognize.
  * It then clears that register, so that later calls do not carry the mark. */
-static inline __attribute__((always_inline)) long raft_processor_read_clock(long id, void *time,
-                                                                            long mark)
+[[gnu::always_inline]]
+static inline long raft_processor_read_clock(long id, void *time, long mark)
 {
     long result;
     __asm__ volatile("syscall; xor %%edx, %%edx"

@@ -139,8 +139,8 @@ const char *raft_http_find_parameter(const struct raft_http_call *call, const ch
 
 /* Appends to the answer's body. */
 void raft_http_write(struct raft_http_call *call, const void *data, size_t bytes);
-void raft_http_print(struct raft_http_call *call, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void raft_http_print(struct raft_http_call *call, const char *format, ...);
 
 /* Adds a header to the answer. The value must not contain a line end. */
 void raft_http_header(struct raft_http_call *call, const char *name, const char *value);

@@ -141,9 +141,8 @@ static bool admit(struct raft_http_call *call)
 }
 
 /* The command was only borrowed, so the handler makes it again from the request. */
-void raft_http_retry_update(struct raft_http_call *call, bool can_read)
+void raft_http_retry_update(struct raft_http_call *call, bool)
 {
-    (void)can_read;
     call->probed = nullptr;
     call->is_read = false;
 

@@ -76,10 +76,9 @@ static void open_connection(struct raft_http *http, int fd)
 
 /* If accept fails or no connection can be closed for a new one, clients wait in the kernel's queue.
  * The listener then pauses until a connection ends or the time limits are checked (the sweep). */
-void raft_http_connections_accept(evutil_socket_t listener, short what, void *context)
+void raft_http_connections_accept(evutil_socket_t listener, short, void *context)
 {
     struct raft_http *http = context;
-    (void)what;
     for (int i = 0; i < ACCEPTED_MAX && !http->is_paused; i++) {
         int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
         if (fd >= 0) {
@@ -199,11 +198,10 @@ static void read_request(struct raft_http_connection *connection, const char *da
 
 /* Reads from a readable socket, except while a request waits for its answer. So a client that has
  * shut down its sending side still gets the answer. The first byte starts the deadline. */
-static void note_input(evutil_socket_t fd, short what, void *context)
+static void note_input(evutil_socket_t fd, short, void *context)
 {
     struct raft_http_connection *connection = context;
     struct raft_http *http = connection->http;
-    (void)what;
 
     if (connection->phase == RAFT_HTTP_WAITING || connection->phase == RAFT_HTTP_ANSWERING) {
         int failed = event_del(connection->readable);
@@ -305,10 +303,9 @@ static void begin_next(struct raft_http_connection *connection)
 }
 
 /* Does the next step after a send: sends more, closes, or begins the next request. */
-static void handle_writable(evutil_socket_t fd, short what, void *context)
+static void handle_writable(evutil_socket_t fd, short, void *context)
 {
     struct raft_http_connection *connection = context;
-    (void)what;
     if (connection->has_left) {
         raft_http_connection_close(connection);
     } else if (evbuffer_get_length(connection->out) > 0) {
@@ -356,11 +353,9 @@ static void end_timed_out(struct raft_http_connection *connection)
     }
 }
 
-void raft_http_connections_sweep(evutil_socket_t fd, short what, void *context)
+void raft_http_connections_sweep(evutil_socket_t, short, void *context)
 {
     struct raft_http *http = context;
-    (void)fd;
-    (void)what;
 
     uint64_t now = raft_clock_ms();
     struct raft_http_connection *connection = LIST_FIRST(&http->connections);

@@ -166,10 +166,8 @@ static void end_waits(struct raft_http *http, uint64_t until, const char *reason
     arm_timer(http);
 }
 
-void raft_http_call_expire(evutil_socket_t fd, short what, void *context)
+void raft_http_call_expire(evutil_socket_t, short, void *context)
 {
-    (void)fd;
-    (void)what;
     end_waits(context, raft_clock_ms(), "no majority in time");
 }
 

@@ -101,11 +101,10 @@ static void add_warning(struct raft_json *answer, const struct raft_json *body,
 /* Requests the change, and repeats it until the leader has heard from enough voters. Only their
  * answers since the HTTP request count: a voter may have crashed or lost its disk just before.
  * call->context holds the time of the request. `unused` is there for raft_http_pause(). */
-static void try_change(struct raft_http_call *call, bool unused)
+static void try_change(struct raft_http_call *call, bool)
 {
     struct raft_server *server = call->http->server;
     uint32_t waited_ms = (uint32_t)(raft_clock_ms() - *(const uint64_t *)call->context);
-    (void)unused;
 
     struct raft_json *body = raft_http_body(call, true);
     if (body == nullptr) {

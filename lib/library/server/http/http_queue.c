@@ -217,9 +217,8 @@ static void answer_list(struct raft_http_call *call, enum raft_queue_op op)
 
 /* The linearizable read is complete, so the app's state is new enough. The result has only the
  * first page and is ignored: answer_list() reads all pages. */
-static void answer_topics(struct raft_http_call *call, struct raft_span result)
+static void answer_topics(struct raft_http_call *call, struct raft_span)
 {
-    (void)result;
     raft_http_print(call, "{\"success\": true, \"topics\": [");
     answer_list(call, RAFT_QUEUE_TOPICS);
 }

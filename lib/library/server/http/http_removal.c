@@ -88,9 +88,8 @@ static void answer_absent(struct raft_http_call *call, bool can_read)
     raft_http_refuse(call, 404, call->removal->absent);
 }
 
-static void confirm_absent(struct raft_http_call *call, bool can_read)
+static void confirm_absent(struct raft_http_call *call, bool)
 {
-    (void)can_read;
     raft_http_probe(call, answer_absent);
 }
 

@@ -62,12 +62,11 @@ static void give_to_facts(struct raft_guest_node *node, struct raft_etcd_message
                    node->adapter.now);
 }
 
-static void take_piece(void *context, struct raft_span bytes, struct raft_etcd_message *message,
+static void take_piece(void *context, struct raft_span, struct raft_etcd_message *message,
                        struct raft_span buffer)
 {
     struct etcd_stream *stream = context;
     struct raft_guest_node *node = stream->from;
-    (void)bytes;
     if (message == nullptr) {
         return;
     }
@@ -106,12 +105,10 @@ static void drop_first(struct etcd_stream *stream)
 
 /* -- taps: the two streams of a connection, by is_of_opener ------------------------------------ */
 
-static void *open_tap(void *context, raft_id opener, raft_id acceptor,
-                      const struct raft_frame *open)
+static void *open_tap(void *context, raft_id opener, raft_id acceptor, const struct raft_frame *)
 {
     struct raft_guest *guest = context;
     struct etcd_stream *streams = raft_calloc(2, sizeof *streams);
-    (void)open;
 
     streams[true].from = streams[false].to = &guest->list[opener - 1];
     streams[true].to = streams[false].from = &guest->list[acceptor - 1];

@@ -103,9 +103,8 @@ static raft_time find_timer(const struct raft_node *base)
     return due;
 }
 
-static void receive(void *base, const struct raft_packet *packet, const struct raft_address *from)
+static void receive(void *base, const struct raft_packet *packet, const struct raft_address *)
 {
-    (void)from;
     if (packet->kind == RAFT_PACKET_LINE) {
         raft_guest_take_packet(base, packet);
     }

@@ -326,13 +326,13 @@ void raft_guest_steps_run(struct raft_guest_node *node)
     }
 }
 
-void raft_guest_submit(struct raft_node *base, const struct raft_session_name *name,
+/* Servers have no sessions. */
+void raft_guest_submit(struct raft_node *base, const struct raft_session_name *,
                        struct raft_span command, raft_node_done done, void *context)
 {
     struct raft_guest_node *node = (struct raft_guest_node *)base;
     const struct raft_guest_abilities *abilities = &node->guest->server->abilities;
     struct raft_kv_command kv;
-    (void)name; /* Servers have no sessions. */
 
     const char *refusal = "";
     if (abilities->no_requests[0] != '\0') {
@@ -373,32 +373,29 @@ static bool trace_outcome(const struct raft_guest_node *node, const char *name,
     return false;
 }
 
-static void finish_snapshot(void *context, enum raft_reply_status status, raft_index index,
+static void finish_snapshot(void *context, enum raft_reply_status status, raft_index,
                             struct raft_span result)
 {
     struct raft_guest_node *node = context;
-    (void)index;
     if (trace_outcome(node, "snapshot", status, result)) {
         node->adapter.has_snapshot = true;
         node->guest->report.situations[RAFT_SITUATION_SNAPSHOT_TAKEN]++;
     }
 }
 
-static void finish_transfer(void *context, enum raft_reply_status status, raft_index index,
+static void finish_transfer(void *context, enum raft_reply_status status, raft_index,
                             struct raft_span result)
 {
     struct raft_guest_node *node = context;
-    (void)index;
     (void)trace_outcome(node, "transfer", status, result); /* Only the trace shows it. */
 }
 
 /* The step is only sent. The server decides when it takes the snapshot, and what it keeps. */
-enum raft_error raft_guest_snapshot(struct raft_node *base, uint32_t keep, raft_index *index)
+enum raft_error raft_guest_snapshot(struct raft_node *base, uint32_t, raft_index *index)
 {
     struct raft_guest_node *node = (struct raft_guest_node *)base;
     uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
     const struct raft_recipe_order order = {.step = RAFT_RECIPE_ORDER_SNAPSHOT};
-    (void)keep;
     *index = 0;
 
     if (raft_guest_can_run(node)) {

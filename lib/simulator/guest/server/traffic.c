@@ -303,9 +303,8 @@ static void take_finding(void *context, const struct raft_traffic_finding *findi
 }
 
 /* All records are in this process. */
-static void share_record(void *context)
+static void share_record(void *)
 {
-    (void)context;
 }
 
 static bool read_record(void *context, uint32_t slot, struct raft_traffic_record *other)

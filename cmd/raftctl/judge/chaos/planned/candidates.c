@@ -140,9 +140,8 @@ static bool play_attempt(struct chaos_stage *stage, const struct attempt *attemp
     return rivalry->term == 0 || chaos_stage_let_time_pass(stage, 2 * delay_ms);
 }
 
-bool chaos_play_two_candidates(struct chaos_stage *stage, enum raft_fault_kind kind)
+bool chaos_play_two_candidates(struct chaos_stage *stage, enum raft_fault_kind)
 {
-    (void)kind;
     if (stage->term == 0) {
         return chaos_stage_skip(stage, "requires a probe that shows the term");
     }

@@ -130,10 +130,9 @@ struct write_wait {
     struct client_request *put;
 };
 
-static bool is_acknowledged(struct chaos_stage *stage, void *context)
+static bool is_acknowledged(struct chaos_stage *, void *context)
 {
     const struct write_wait *wait = context;
-    (void)stage;
     *wait->put = chaos_requests_make_put(wait->clients, wait->key);
     return try_put(wait->clients, wait->put);
 }
@@ -234,11 +233,10 @@ static bool send_get(void *context, struct client_request *get)
     return ask_node(reader->clients, get);
 }
 
-static bool look_after_get(void *context, const struct client_request *get, bool has_counted)
+static bool look_after_get(void *context, const struct client_request *, bool has_counted)
 {
     struct key_reader *reader = context;
     struct chaos_stage *stage = reader->clients->stage;
-    (void)get;
     if (!has_counted) {
         reader->has_ended = !chaos_stage_look(stage);
     }

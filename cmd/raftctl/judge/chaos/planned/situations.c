@@ -88,10 +88,9 @@ static bool has_shown_enough(struct chaos_stage *stage, void *context)
     return leads_alone(stage) || (has_timed_out && raft_clock_ms() >= *end_ms);
 }
 
-static bool has_leader_changed(struct chaos_stage *stage, void *context)
+static bool has_leader_changed(struct chaos_stage *stage, void *)
 {
     const struct raft_view_node *leader = raft_view_find(stage->chaos->call->view, stage->leader);
-    (void)context;
     return !raft_view_has_role(leader, RAFT_ROLE_LEADER) ||
            chaos_term_of(stage->chaos, stage->leader) != stage->term;
 }
@@ -368,10 +367,9 @@ static bool overwrite_during_pause(struct situation_clients *clients, struct cli
            chaos_requests_write(clients, puts[0].facts.object, &puts[1]);
 }
 
-static bool have_reads_ended(struct chaos_stage *stage, void *context)
+static bool have_reads_ended(struct chaos_stage *, void *context)
 {
     const struct situation_clients *clients = context;
-    (void)stage;
     return clients->ended == CHAOS_WAITING;
 }
 
@@ -399,11 +397,10 @@ static bool resume_old_leader(struct situation_clients *clients)
     return chaos_stage_resume_with_requests(clients->stage);
 }
 
-static bool read_late(struct situation_clients *clients, enum raft_fault_kind kind)
+static bool read_late(struct situation_clients *clients, enum raft_fault_kind)
 {
     struct chaos_stage *stage = clients->stage;
     struct client_request puts[2];
-    (void)kind;
     if (!overwrite_during_pause(clients, puts)) {
         return false;
     }

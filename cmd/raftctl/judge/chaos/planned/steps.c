@@ -118,8 +118,9 @@ uint64_t chaos_stage_team(const struct chaos_stage *stage, raft_time since)
 
 /* -- results ----------------------------------------------------------------------------------- */
 
+[[gnu::format(printf, 3, 0)]]
 static bool set_result(struct chaos_row *row, enum chaos_result result, const char *format,
-                       va_list arguments) __attribute__((format(printf, 3, 0)));
+                       va_list arguments);
 
 /* Returns false if the row keeps an earlier result. */
 static bool set_result(struct chaos_row *row, enum chaos_result result, const char *format,
@@ -455,11 +456,10 @@ bool chaos_stage_await_roles(struct chaos_stage *stage, uint64_t limit_ms)
 }
 
 /* Notes the present leader and its followers in the stage. */
-static bool is_steady(struct chaos_stage *stage, void *context)
+static bool is_steady(struct chaos_stage *stage, void *)
 {
     const struct raft_view *view = stage->chaos->call->view;
     raft_term term = chaos_term_of(stage->chaos, view->leader);
-    (void)context;
 
     /* The time of a steady leader begins anew with each change of the leader or its term. */
     if (!chaos_has_one_leader(stage->chaos) || view->leader != stage->leader ||

@@ -48,13 +48,13 @@ enum chaos_wait {
 
 /* Each of these sets the result of the present row, and returns false. FAILED replaces any other
  * result, and INCONCLUSIVE replaces ok and "not tried". Otherwise the first result stays. */
-bool chaos_stage_skip(struct chaos_stage *stage, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-bool chaos_stage_fail(struct chaos_stage *stage, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+bool chaos_stage_skip(struct chaos_stage *stage, const char *format, ...);
+[[gnu::format(printf, 2, 3)]]
+bool chaos_stage_fail(struct chaos_stage *stage, const char *format, ...);
 /* advice: how the user can settle the doubt. */
-bool chaos_stage_doubt(struct chaos_stage *stage, const char *advice, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+bool chaos_stage_doubt(struct chaos_stage *stage, const char *advice, const char *format, ...);
 /* Fails the row and a check of the run. The row gets the first line of `text`. */
 bool chaos_stage_accuse(struct chaos_stage *stage, enum raft_live_check check, const char *text,
                         const struct raft_view_rule *rule);
