@@ -46,7 +46,7 @@ process_all() {
   process_all
   screen_keys .
   screen_until '  n[1-3]   sends its heartbeat'
-  screen_until '2 messages wait'
+  screen_until '2 held messages'
   screen_keys .
   screen_until '  n[1-3]   receives heartbeat from n[1-3]'
   screen_keys f
@@ -62,7 +62,7 @@ process_all() {
   process_all
   screen_keys w
   screen_until '^:put top-key1 value[0-9]+ --timeout 1h  waiting for a response'
-  screen_until '[1-9][0-9]* other inputs? wait'
+  screen_until '[1-9][0-9]* other input'
   screen_keys .
   screen_until '  n[1-3]   receives command of a client: put top-key1 value[0-9]+'
   screen_keys . . # One of these steps may be the leader's own disk write.
@@ -106,7 +106,7 @@ process_all() {
   screen_until ' FROZEN '
   process_all
   screen_keys .
-  screen_until '2 messages wait'
+  screen_until '2 held messages'
   screen_keys Tab
   screen_until '> n[1-3] to n[1-3] +heartbeat'
   screen_keys r

@@ -87,6 +87,7 @@ static void collect_entries(const struct scene_recorder *recorder, struct raft_s
                             raft_id id)
 {
     struct top_scene_show *show = recorder->show;
+    bool is_given = raft_player_time(recorder->sim.player) == 0;
     for (raft_index index = 1; index <= TOP_SCENE_INDEX_MAX; index++) {
         const struct raft_entry *stored = raft_sim_entry(world, id, index);
         if (stored == nullptr || show->entries_count == TOP_SCENE_ENTRIES) {
@@ -94,7 +95,7 @@ static void collect_entries(const struct scene_recorder *recorder, struct raft_s
         }
 
         if (top_scenes_find_entry(show, (struct raft_last){index, stored->term}) == nullptr) {
-            label_entry(&show->entries[show->entries_count++], stored, is_staging(recorder));
+            label_entry(&show->entries[show->entries_count++], stored, is_given);
         }
     }
 }

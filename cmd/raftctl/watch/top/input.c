@@ -175,11 +175,11 @@ static void open_held(struct top_model *model)
     if (top_model_can_choose(model)) {
         model->mode = TOP_MODE_HELD;
     } else {
-        const char *notice = "no messages are waiting; press . to advance to the next timer";
+        const char *notice = "no messages are held; press . to advance to the next timer";
         if (!top_model_is_frozen(model)) {
-            notice = "messages wait only in a frozen cluster; press f to freeze it";
+            notice = "messages are held only in a frozen cluster; press f to freeze it";
         } else if (model->details.held_others > 0) {
-            notice = "only writes or requests are waiting; press . to process one";
+            notice = "only writes or requests are held; press . to process one";
         }
         snprintf(model->notice, sizeof model->notice, "%s", notice);
     }
@@ -206,7 +206,10 @@ static void open_page(struct top_model *model, enum top_act act)
 /* Each press takes a pane to the next of its states: normal, enlarged, hidden. */
 static void cycle_pane(struct top_model *model, enum top_pane pane)
 {
-    if (model->is_hidden[pane]) {
+    if (!top_pane_exists(model, pane)) {
+        snprintf(model->notice, sizeof model->notice, "an application has no %s pane",
+                 top_pane_table[pane].name);
+    } else if (model->is_hidden[pane]) {
         model->is_hidden[pane] = false;
         model->enlarged = TOP_PANE_NODES;
     } else if (model->enlarged == pane) {
@@ -265,7 +268,7 @@ static void choose_election(struct top_model *model, bool is_later, struct top_r
                          ? top_model_newest_election(shown)
                          : find_election(&elections, model->shown_term, is_later);
     const char *notice = "";
-    if (term != 0) {
+    if (term != 0 && top_pane_exists(model, TOP_PANE_VOTES)) {
         top_past_choose_election(model, &elections, term);
         model->shown_term = term;
         model->replay.state = TOP_REPLAY_ENDED;
@@ -303,11 +306,14 @@ static bool reveal_ring(struct top_model *model, enum top_replay_content content
 
 static const char *explain_missing_replay(const struct top_model *model)
 {
+    if (!top_pane_exists(model, TOP_PANE_VOTES)) {
+        return "no replay: the nodes of an application exchange no votes or entries";
+    }
     if (model->view.nodes_count > TOP_RING_NODES_MAX) {
         return "no replay: the ring has no room for so many nodes (e: the votes)";
     }
     if (model->past.moment != nullptr && model->past.moment->kind == RAFT_MOMENT_FAULT) {
-        return "a fault has no replay (]: the next moment)";
+        return "a fault has no replay (]: a later moment)";
     }
     return "no replay: its steps are not recorded (e: the votes)";
 }
@@ -552,7 +558,7 @@ static void act_on_held(struct top_model *model, const struct top_key *row,
     /* The mode stays, because in the list of nodes a repeated x would stop a node. */
     if (!top_model_can_choose(model)) {
         snprintf(model->notice, sizeof model->notice,
-                 "no messages are waiting (Esc: back to the nodes)");
+                 "no messages are held (Esc: back to the nodes)");
         return;
     }
 

@@ -169,7 +169,7 @@ static void add_middle(const struct top_model *model, int width, int bottom,
     if (width >= WIDE && spare >= VOTES_ROWS_MIN) {
         add_votes_tier(width, MIN(spare, VOTES_ROWS_GOOD), layout);
     } else if (width >= NORMAL_WIDTH && width < WIDE && spare >= GRAPH_ROWS_MIN) {
-        add_pane(layout, TOP_PANE_COMMITS, width, MIN(spare, GRAPH_ROWS_GOOD));
+        add_pane(layout, TOP_PANE_COMMITS, width, MIN(spare, MAX(GRAPH_ROWS_GOOD, rows)));
         split_pane(layout, TOP_PANE_COMMITS, TOP_PANE_FAILOVERS, measure_right(width));
     }
 }
@@ -432,11 +432,33 @@ static void add_enlarged(const struct top_model *model, enum top_pane pane, int 
     }
 }
 
-/* An application has no log, so these panes would stay empty. */
-static bool is_hidden(const struct top_model *model, enum top_pane pane)
+static bool is_empty(const struct top_model *model, enum top_pane pane)
 {
-    bool is_of_log = pane == TOP_PANE_LOGS || pane == TOP_PANE_COMMITS;
-    return model->is_hidden[pane] || (is_of_log && model->needed_count > 0);
+    if (pane == TOP_PANE_COMMITS) {
+        return top_rates_peak(&model->rates) < TOP_LOAD_RATE_MIN;
+    }
+    if (pane == TOP_PANE_FAILOVERS) {
+        return model->timeline.failovers.count == 0;
+    }
+    return !top_pane_exists(model, pane);
+}
+
+/* The roles move to the place of the empty commits and failovers, and the logs take their row. */
+static void widen_logs(const struct top_model *model, struct top_layout *layout)
+{
+    const struct top_box roles = layout->boxes[TOP_PANE_ROLES];
+    const struct top_box *commits = &layout->boxes[TOP_PANE_COMMITS];
+    const struct top_box *failovers = &layout->boxes[TOP_PANE_FAILOVERS];
+    struct top_box *logs = &layout->boxes[TOP_PANE_LOGS];
+    if (!is_empty(model, TOP_PANE_COMMITS) || !is_empty(model, TOP_PANE_FAILOVERS)) {
+        return;
+    }
+
+    bool do_roles_fit = failovers->y + failovers->rows - commits->y >= roles.rows;
+    if (logs->y == roles.y && do_roles_fit && cover_graphs(layout, TOP_PANE_ROLES)) {
+        logs->x = roles.x;
+        logs->width += roles.width;
+    }
 }
 
 static void add_main(const struct top_model *model, int width, int height, int bottom,
@@ -453,8 +475,10 @@ static void add_main(const struct top_model *model, int width, int height, int b
         place_messages(model, layout);
     }
 
+    widen_logs(model, layout);
     for (enum top_pane pane = 0; pane < TOP_PANE_COUNT; pane++) {
-        if (is_hidden(model, pane) && pane != TOP_PANE_MESSAGES && layout->boxes[pane].rows > 0) {
+        bool is_hidden = model->is_hidden[pane] || is_empty(model, pane);
+        if (is_hidden && pane != TOP_PANE_MESSAGES && layout->boxes[pane].rows > 0) {
             hide_pane(layout, pane);
         }
     }
@@ -496,7 +520,9 @@ static void add_more(const struct top_model *model, int width, int height,
 {
     int rows = count_node_rows(model);
     int beside = width - measure_links(model);
-    if (width >= NORMAL_WIDTH && beside >= width / 2) {
+    if (!top_pane_exists(model, TOP_PANE_VOTES)) {
+        add_pane(layout, TOP_PANE_LINKS, width, rows);
+    } else if (width >= NORMAL_WIDTH && beside >= width / 2) {
         add_pane(layout, TOP_PANE_LINKS, width,
                  MAX(rows, top_pane_votes_rows(model, beside, true)));
         split_pane(layout, TOP_PANE_LINKS, TOP_PANE_VOTES, beside);
@@ -505,7 +531,9 @@ static void add_more(const struct top_model *model, int width, int height,
         add_pane(layout, TOP_PANE_VOTES, width, top_pane_votes_rows(model, width, true));
     }
 
-    add_pane(layout, TOP_PANE_CHECKS, width, model->has_checks ? CHECKS_ROWS : 0);
+    if (model->has_checks && top_pane_exists(model, TOP_PANE_CHECKS)) {
+        add_pane(layout, TOP_PANE_CHECKS, width, CHECKS_ROWS);
+    }
 
     int free_rows = height - layout->end;
     add_pane(layout, TOP_PANE_MESSAGES, width,

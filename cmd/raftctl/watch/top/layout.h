@@ -3,12 +3,12 @@
  * Chooses the panes and their places.
  *
  * From top to bottom: the summary, the explanation, the panes, the prompt and the keys. The places
- * depend on the size of the screen and on the number of rows in the list of nodes, never on what
- * the cluster does. So an empty pane keeps its place, and so do all panes when one member is added
- * to an odd number. Only the user changes them: by hiding or enlarging a pane, by choosing an
- * election or a moment, or by freezing time, which puts the messages over other panes. A replay
- * that has no place covers the panes below the nodes while it plays. A tiny screen has one
- * line for each node and no panes.
+ * depend on the size of the screen and on the number of rows in the list of nodes. No pane moves
+ * when one member is added to an odd number. The commits appear with the run's first load, and the
+ * failovers with its first failover. Otherwise only the user changes the places: by hiding or
+ * enlarging a pane, by choosing an election or a moment, or by freezing time, which puts the
+ * messages over other panes. A replay that has no place covers the panes below the nodes while it
+ * plays. A tiny screen has one line for each node and no panes.
  *
  * In a low screen that member takes the row of a pane's lower border. That border is then drawn one
  * row lower, where the next pane covers it.

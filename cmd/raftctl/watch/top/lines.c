@@ -517,7 +517,10 @@ static bool is_idle(const struct top_model *model, const struct top_key *key)
     if (key->act == TOP_ACT_MOMENT) {
         return model->past.moments.count == 0;
     }
-    return key->act == TOP_ACT_ELECTION && model->elections.count == 0 && !model->simulated;
+    if (key->act == TOP_ACT_ELECTION && !model->simulated) {
+        return model->elections.count == 0 || !top_pane_exists(model, TOP_PANE_VOTES);
+    }
+    return false;
 }
 
 static void draw_hints(const struct top_model *model, struct top_pen *pen, bool has_tags)

@@ -83,14 +83,14 @@ static void add_paper(const struct top_model *model, struct top_pen *pen)
     add_text(pen, TOP_PLAIN,
              "By default, nodes use two extensions. With pre-vote, a node begins a term only");
     add_text(pen, TOP_PLAIN,
-             "if it could win. With check-quorum, a leader without a majority resigns.");
+             "if it could win. With check quorum, a leader without a majority resigns.");
     add_text(pen, TOP_PLAIN, "To turn both off and keep the data, type :down; up -d --paper");
     add_text(pen, TOP_PLAIN, "To turn them on again, type :down; up -d --no-paper");
 }
 
 int top_page_basics(const struct top_model *model, struct top_frame *frame, int y)
 {
-    const char *basics = model->simulated ? "nN.,eEf0Kw:q" : "wWK0siHfa[G:q";
+    const char *basics = model->simulated ? "nN.,eEf0Kw:q" : "wWK0\rsiHfa[G:q";
     struct top_pen pen = top_pen_at(frame, 1, y + 1);
     for (; *basics != '\0'; basics++) {
         const struct top_key *key = top_key_find((unsigned char)*basics);
@@ -112,9 +112,11 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
         {"stale", "a stale leader believes that it leads, but no majority follows it"},
         {"commit", "the highest index that the node knows to be committed"},
         {"match", "the highest index that the leader knows to be replicated on the node"},
-        {"timeout", "the time until the node starts an election, unless it hears a leader"},
+        {"no-op", "the empty entry that a new leader appends to commit the earlier ones"},
+        {"timer", "the time until the node starts an election, unless it hears a leader"},
         {"substate", "what the node did last; Enter explains it"},
         {"failover", "the time from the loss of a leader to the election of the next one"},
+        {"peak", "the most commits per second in this run, measured over half a second"},
         {"conflict", "entries (*) that differ from the leader's, which will replace them"},
         {"-", "not known, or none"},
     };

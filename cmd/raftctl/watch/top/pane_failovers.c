@@ -44,10 +44,6 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     if (failovers->count == 0) {
         top_pen_text(&pen, TOP_DIM,
                      model->timeline.reading.is_connected ? "Not measured." : "None observed.");
-
-        bool can_kill = model->view.leader != 0 && !model->readonly &&
-                        !model->timeline.reading.is_connected && model->past.moment == nullptr;
-        top_pane_note(frame, box, true, can_kill ? "K kills the leader" : "");
     }
 
     for (size_t i = first; i < failovers->count; i++) {

@@ -208,18 +208,16 @@ uint32_t top_pane_messages_first(const struct top_model *model, const struct top
     return top_layout_first(box, count, top_model_can_choose(model) ? 0 : count);
 }
 
-/* Example: "2 messages and 1 other input wait". */
+/* Example: "2 held messages and 1 other input". */
 static void write_held_title(const struct top_details *details, char *title, size_t bytes)
 {
     uint64_t count = details->held_count + details->held_more;
-    snprintf(title, bytes, "%" PRIu64 " message%s", count, raft_plural(count));
+    snprintf(title, bytes, "%" PRIu64 " held message%s", count, raft_plural(count));
 
     uint64_t others = details->held_others;
     if (others > 0) {
-        raft_text_append(title, bytes, " and %" PRIu64 " other input%s wait", others,
+        raft_text_append(title, bytes, " and %" PRIu64 " other input%s", others,
                          raft_plural(others));
-    } else {
-        raft_text_append(title, bytes, " wait%s", count == 1 ? "s" : "");
     }
 }
 

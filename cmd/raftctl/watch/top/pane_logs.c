@@ -44,7 +44,7 @@ static const struct {
     [MARK_COMMITTED] = {"#", "■", "committed"},
     [MARK_UNCOMMITTED] = {"o", "□", "uncommitted"},
     [MARK_CONFLICT] = {"*", "*", "conflicting"},
-    [MARK_NOOP] = {"N", "●", "no-op"},
+    [MARK_NOOP] = {"N", "●", "no-op (empty)"},
     [MARK_NOOP_UNCOMMITTED] = {"n", "○", "uncommitted no-op"},
     [MARK_MEMBERS] = {"M", "◆", "members"},
     [MARK_MEMBERS_UNCOMMITTED] = {"m", "◇", "uncommitted members"},

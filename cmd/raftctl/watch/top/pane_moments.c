@@ -11,7 +11,6 @@ void top_pane_moments(const struct top_model *model, struct top_frame *frame,
 {
     const struct raft_moments *moments = &model->past.moments;
     top_pane_border(frame, box, "Moments", true);
-    top_pane_note(frame, box, false, "[ up  ] down");
 
     size_t place = top_layout_first(box, (uint32_t)moments->count, (uint32_t)model->past.place);
     top_pane_note(frame, box, true,

@@ -402,11 +402,11 @@ static struct row_parts draw_titles(const struct top_model *model, const struct 
 
     if (parts.timer_width > 0) {
         char title[48];
-        int length = snprintf(title, sizeof title, " timeout, n%u next ", parts.first_timer);
+        int length = snprintf(title, sizeof title, " timer, n%u next ", parts.first_timer);
         bool names_first = parts.first_timer != 0 && pen->x + length <= pen->end;
 
         struct top_pen own = *pen;
-        top_pen_text(&own, TOP_DIM, names_first ? title : " timeout ");
+        top_pen_text(&own, TOP_DIM, names_first ? title : " timer ");
         pen->x += GAP + parts.timer_width;
     }
 
@@ -462,7 +462,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     pen.x = role_x + ROLE_WIDTH + GAP - 1;
     pen.end++; /* for the blank after the last title */
     const struct row_parts parts = draw_titles(model, box, &pen);
-    top_pane_note(frame, box, false, model->mode != TOP_MODE_HELD ? "Enter: details" : "");
+    top_pane_note(frame, box, false, model->mode != TOP_MODE_HELD ? "Enter: explain" : "");
 
     int row = 0;
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {

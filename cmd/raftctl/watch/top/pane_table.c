@@ -4,6 +4,8 @@
  */
 #include "top/pane_table.h"
 
+#include "top/model.h"
+
 const struct top_pane_row top_pane_table[TOP_PANE_COUNT] = {
     [TOP_PANE_NODES] = {"Nodes", 0},         [TOP_PANE_ROLES] = {"Roles", 'O'},
     [TOP_PANE_LOGS] = {"Logs", 'L'},         [TOP_PANE_EVENTS] = {"Events", 'T'},
@@ -20,4 +22,11 @@ enum top_pane top_pane_of_key(uint32_t key)
         pane++;
     }
     return pane;
+}
+
+bool top_pane_exists(const struct top_model *model, enum top_pane pane)
+{
+    bool is_of_raft = pane == TOP_PANE_LOGS || pane == TOP_PANE_VOTES || pane == TOP_PANE_COMMITS ||
+                      pane == TOP_PANE_CHECKS;
+    return !is_of_raft || raft_view_has_votes(&model->view);
 }

@@ -7,6 +7,8 @@
 
 #include <stdint.h>
 
+struct top_model;
+
 enum top_pane {
     TOP_PANE_NODES,
     TOP_PANE_ROLES,
@@ -31,5 +33,8 @@ extern const struct top_pane_row top_pane_table[TOP_PANE_COUNT];
 
 /* Returns TOP_PANE_COUNT if the key belongs to no pane. */
 enum top_pane top_pane_of_key(uint32_t key);
+
+/* An application runs no Raft, so it has no panes for logs, votes, commits and checks. */
+bool top_pane_exists(const struct top_model *model, enum top_pane pane);
 
 #endif

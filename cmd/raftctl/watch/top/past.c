@@ -117,7 +117,7 @@ bool top_past_play(struct top_model *model, struct top_own_write *write, uint64_
         past->played = past->moments.last_number;
         return false;
     }
-    if (top_model_is_frozen(model)) {
+    if (top_model_is_frozen(model) || !top_replay_has_ring(model)) {
         top_replay_free(&model->replay);
         return false;
     }

@@ -75,6 +75,8 @@ const char *top_words_substate(const struct top_model *model, const struct raft_
 const char *top_words_explain_state(const struct raft_view_node *node)
 {
     static const char *const sentences[RAFT_TIMELINE_STATES_COUNT] = {
+        [RAFT_TIMELINE_DOWN] = "Its process does not run. It keeps what is on its disk.",
+        [RAFT_TIMELINE_PAUSED] = "Its process is suspended, and answers nothing.",
         [RAFT_TIMELINE_FOLLOWER] = "It copies the leader's log, and votes in elections.",
         [RAFT_TIMELINE_INSTALLING] = "It is too far behind to catch up from the leader's log.",
         [RAFT_TIMELINE_PRE_VOTE] = "It hears no leader, and checks whether it could win.",

@@ -31,15 +31,19 @@ static bool has_list_beside(int width)
 bool top_replay_has_ring(const struct top_model *model)
 {
     uint32_t count = model->view.nodes_count;
-    return !model->simulated && count > 0 && count <= TOP_RING_NODES_MAX;
+    return !model->simulated && top_pane_exists(model, TOP_PANE_VOTES) && count > 0 &&
+           count <= TOP_RING_NODES_MAX;
 }
 
 bool top_replay_exists(const struct top_model *model)
 {
+    if (!top_replay_has_ring(model)) {
+        return false;
+    }
     if (model->past.number != 0) {
         return model->replay.script.steps_count > 0;
     }
-    return top_replay_has_ring(model) && top_past_newest_replayable(&model->past) != nullptr;
+    return top_past_newest_replayable(&model->past) != nullptr;
 }
 
 bool top_replay_goes_on(const struct top_model *model)
@@ -220,12 +224,11 @@ static void draw_present(const struct top_model *model, struct top_frame *frame,
     bool has_held = is_frozen && model->details.held_count > 0;
     const char *title = model->past.moment != nullptr ? "Then" : "Now";
     top_pane_border(frame, box, has_held ? "Now, with the held messages" : title, false);
-    bool has_votes = raft_view_has_votes(&model->view);
     if (has_held && (model->details.held_more > 0 || ring.arrows_count == TOP_RING_ARROWS_MAX)) {
         top_pane_note(frame, box, false, "not all are drawn");
     } else if (top_replay_exists(model) && !has_held) {
-        top_pane_note(frame, box, false, has_votes ? "a: replay  e: votes" : "a: replay");
-    } else if (has_votes && model->elections.count > 0) {
+        top_pane_note(frame, box, false, "a: replay  e: votes");
+    } else if (model->elections.count > 0) {
         top_pane_note(frame, box, false, "e: votes");
     }
 

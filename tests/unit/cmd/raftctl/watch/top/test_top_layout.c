@@ -35,17 +35,33 @@ static void expect_places(const struct top_layout before[SIZES])
     }
 }
 
-static void nothing_that_the_cluster_does_moves_a_pane(void **state)
+static void empty_panes_give_their_room_to_the_logs(void **)
+{
+    static const int screens[][2] = {{100, 36}, {120, 36}, {120, 40}};
+    tf_begin(5);
+    tf_update();
+
+    for (size_t i = 0; i < sizeof screens / sizeof screens[0]; i++) {
+        struct top_layout layout;
+        top_layout_make(&tf_model, screens[i][0], screens[i][1], &layout);
+        assert_int_equal(layout.boxes[TOP_PANE_LOGS].width, screens[i][0]);
+        assert_int_not_equal(layout.boxes[TOP_PANE_ROLES].rows, 0);
+        assert_int_equal(layout.boxes[TOP_PANE_COMMITS].rows, 0);
+        assert_int_equal(layout.boxes[TOP_PANE_FAILOVERS].rows, 0);
+    }
+}
+
+static void nothing_that_the_cluster_does_moves_a_filled_pane(void **state)
 {
     (void)state;
     for (uint32_t nodes = 5; nodes <= 15; nodes += 2) {
         struct top_layout first[SIZES];
         tf_begin(nodes);
+        tf_history();
+        raft_failovers_add(&tf_model.timeline.failovers);
         make_layouts(first);
 
         tf_logs(80, 24);
-        expect_places(first);
-        tf_history();
         tf_model.has_load = true;
         expect_places(first);
         tf_trouble();
@@ -248,7 +264,8 @@ static int finish(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_that_the_cluster_does_moves_a_pane),
+        cmocka_unit_test(empty_panes_give_their_room_to_the_logs),
+        cmocka_unit_test(nothing_that_the_cluster_does_moves_a_filled_pane),
         cmocka_unit_test(one_more_member_moves_no_pane),
         cmocka_unit_test(a_sixth_node_has_its_three_rows_at_80x24),
         cmocka_unit_test(the_roles_of_a_young_cluster_keep_their_axis_and_names),

@@ -191,7 +191,7 @@ static void a_message_has_its_direction(void **state)
     view->nodes[1].process = RAFT_SHM_PROCESS_PAUSED;
     view->nodes[2].node.timer = view->now + 2500;
     tf_type("\tj");
-    expect_shown(" 7 messages and 2 other inputs wait ");
+    expect_shown(" 7 held messages and 2 other inputs ");
     expect_shown("|   n12 to n2   RequestVote  for term 8;");
     expect_shown("| > n3  to n2   snapshot  index 5 ");
     expect_shown("|   n3: a write ");
@@ -571,7 +571,7 @@ static void a_slash_searches_the_help(void **state)
     tf_begin(5);
     tf_update();
     tf_type("?/QUORUM");
-    tf_expect(80, 24, "With check-quorum", true);
+    tf_expect(80, 24, "With check quorum", true);
     tf_expect(80, 24, "select the next node", false);
     tf_type("x");
     tf_expect(80, 24, "No line", true);

@@ -149,15 +149,15 @@ static void test_other_inputs_are_counted(void **state)
     tf_update();
     expect_nothing(TOP_KEY_TAB);
     assert_string_equal(tf_model.notice,
-                        "only writes or requests are waiting; press . to process one");
+                        "only writes or requests are held; press . to process one");
     char *text = tf_draw(100, 30);
-    assert_non_null(strstr(text, "0 messages and 1 other input wait"));
+    assert_non_null(strstr(text, "0 held messages and 1 other input"));
     free(text);
 
     tf_model.details.held_count = 1;
     tf_model.details.held_more = tf_model.details.held_others = 0;
     text = tf_draw(100, 30);
-    assert_non_null(strstr(text, " 1 message waits "));
+    assert_non_null(strstr(text, " 1 held message "));
     free(text);
 }
 

@@ -18,7 +18,7 @@ static void test_healthy(void **state)
 /* The manual promises these columns. UPDATE=1 would accept a golden frame that has lost one. */
 static void test_promised_columns(void **state)
 {
-    static const char *const always[] = {" state ", " substate ", " term ", " commit ", " timeout"};
+    static const char *const always[] = {" state ", " substate ", " term ", " commit ", " timer"};
     static const char *const wide[] = {" voted for ", " last index ", " applied ", " match index "};
     (void)state;
     tf_begin(5);
