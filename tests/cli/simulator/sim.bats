@@ -280,7 +280,7 @@ teardown() { cluster_down; }
   LINES=40 run -0 raftctl sim --story put.story --top --at 40
   assert_line --regexp ' n3 +t1■ t1■ '
   assert_line --regexp ' 0\.106 s  n1 +election won '
-  assert_line --partial '2 messages wait'
+  assert_line --partial '2 held messages'
   run -0 raftctl sim --seed 5 --nodes 4 --time 10 --choices 'my \choices'
   run -0 raftctl sim --replay 'my \choices' --top
   assert_line --index 0 --regexp "raftctl:my .+choices .* [0-4]/4 up"
