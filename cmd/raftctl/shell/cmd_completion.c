@@ -26,6 +26,7 @@ const struct command command_completion = {
                "  raftctl completion fish | source",
     .completes = "bash|zsh|fish",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
+    .ignores = {.name = "cluster"},
     .args_min = 1,
     .args_max = 1,
     .check = check_by_running,

@@ -35,7 +35,7 @@ const struct command command_names = {
 static void print_commands(struct call *)
 {
     for (uint32_t i = 0; i < commands_count; i++) {
-        if ((commands[i]->flags & COMMAND_HIDDEN) == 0) {
+        if (!command_has(commands[i], COMMAND_HIDDEN)) {
             printf("%s\n", commands[i]->name);
         }
     }
@@ -546,7 +546,7 @@ static void print_summaries(void)
 {
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
-        if ((command->flags & COMMAND_HIDDEN) != 0) {
+        if (command_has(command, COMMAND_HIDDEN)) {
             continue;
         }
         printf("%s\t%s\n", command->name, command->summary);

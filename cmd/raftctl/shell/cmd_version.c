@@ -17,6 +17,7 @@ const struct command command_version = {
     .details = "Prints the version of raftctl. `-v` adds the format and protocol versions, which\n"
                "matter when you upgrade (see `raftctl help install`).",
     .flags = COMMAND_NO_CLUSTER,
+    .ignores = {.name = "cluster"},
     .check = check_nothing_more,
     .run = run_version,
 };

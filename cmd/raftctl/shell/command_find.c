@@ -67,7 +67,7 @@ static const char *find_by_prefix(const char *name)
     const char *found = nullptr;
     uint32_t count = 0;
     for (uint32_t i = 0; i < commands_count; i++) {
-        bool is_shown = (commands[i]->flags & COMMAND_HIDDEN) == 0;
+        bool is_shown = !command_has(commands[i], COMMAND_HIDDEN);
         if (is_shown && strncmp(commands[i]->name, name, strlen(name)) == 0) {
             found = commands[i]->name;
             count++;
@@ -83,7 +83,7 @@ static const char *find_nearest(const char *name)
     size_t limit = strlen(name) > 3 ? 3 : 2; /* A match must have fewer mistakes. */
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
-        if ((command->flags & COMMAND_HIDDEN) != 0) {
+        if (command_has(command, COMMAND_HIDDEN)) {
             continue;
         }
 

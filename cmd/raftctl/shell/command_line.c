@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "advice/advice.h"
-#include "backup/backup.h"
 #include "base/assert.h"
 #include "command/arguments.h"
 #include "command/ignored_options.h"
@@ -15,11 +14,14 @@
 #include "command/test_log.h"
 #include "command/test_warnings.h"
 #include "help/cmd_help.h"
+#include "judge_commands.h"
 #include "needs_line.h"
 #include "output/print.h"
 #include "project/cluster_file.h"
 #include "project/project.h"
 #include "review/review.h"
+#include "run_commands.h"
+#include "shell_commands.h"
 #include "test/home.h"
 
 static void parse_command_line(struct call *call, int argc, char **argv);
@@ -89,7 +91,7 @@ int command_line_run(struct call *call, int argc, char **argv)
     }
 
     test_create_ledger();
-    if ((call->command->flags & COMMAND_HIDDEN) != 0) {
+    if (command_has(call->command, COMMAND_HIDDEN)) {
         test_log_omit_rest();
     }
     test_log_begin(judging_describe(argc, argv).text);
@@ -219,7 +221,7 @@ static void parse_command_line(struct call *call, int argc, char **argv)
     options_free(&call->options);
     options_add(&call->options, call->command->options);
 
-    if ((call->command->flags & COMMAND_OPTIONLESS) != 0) {
+    if (command_has(call->command, COMMAND_OPTIONLESS)) {
         call->options.argv = raft_calloc((size_t)(argc - used) + 1, sizeof *call->options.argv);
         for (int i = used; i < argc; i++) {
             call->options.argv[call->options.argc++] = argv[i];
@@ -227,7 +229,7 @@ static void parse_command_line(struct call *call, int argc, char **argv)
         return;
     }
 
-    if ((call->command->flags & COMMAND_SIGNALS) != 0) {
+    if (command_has(call->command, COMMAND_SIGNALS)) {
         translate_signal(argc - used, argv + used); /* accepts -9 and the like */
     }
 
@@ -252,7 +254,7 @@ static void parse_command_line(struct call *call, int argc, char **argv)
 static void check_json(const struct call *call)
 {
     bool help = options_given(&call->options, "help");
-    if (call->json && (help || (call->command->flags & COMMAND_NO_JSON) != 0)) {
+    if (call->json && (help || command_has(call->command, COMMAND_NO_JSON))) {
         fatal(call, EXIT_USAGE, "%s has no JSON output; omit --json", help ? "--help" : "it");
     }
 }
@@ -261,7 +263,7 @@ static void check_count(const struct call *call)
 {
     const struct command *command = call->command;
     if (call->argc < command->args_min) {
-        bool has_targets = (command->flags & COMMAND_TARGETS) != 0;
+        bool has_targets = command_has(command, COMMAND_TARGETS);
         fatal(call, EXIT_USAGE, "missing argument; usage: raftctl %s %s%s", command->name,
               command->usage, has_targets ? " (all means every node)" : "");
     }
@@ -283,7 +285,7 @@ static void join_targets(struct call *call)
 {
     static char text[ARGUMENTS_TEXT]; /* the call keeps a pointer to it */
     static const char *const joined[] = {text};
-    if ((call->command->flags & COMMAND_TARGETS) == 0 || call->argc < 2) {
+    if (!command_has(call->command, COMMAND_TARGETS) || call->argc < 2) {
         return;
     }
 
@@ -307,7 +309,7 @@ static void join_targets(struct call *call)
 
 static void check_arguments(struct call *call, int argc, char **argv)
 {
-    if ((call->command->flags & COMMAND_PASSES_WORDS) != 0 && call->options.plain > 0) {
+    if (command_has(call->command, COMMAND_PASSES_WORDS) && call->options.plain > 0) {
         call->argc = call->options.plain;
     }
 
@@ -331,7 +333,7 @@ static void choose_cluster(struct call *call)
         fatal(call, EXIT_USAGE, "--cluster: the name is empty");
     }
 
-    if ((call->command->flags & COMMAND_NO_CLUSTER) != 0) {
+    if (command_has(call->command, COMMAND_NO_CLUSTER)) {
         return;
     }
 

@@ -2,11 +2,11 @@
  *
  * The table of all commands, and the options that all of them have.
  */
-#include "backup/backup.h"
 #include "command/command.h"
-#include "failover/scratch.h"
-#include "inject/named_client.h"
-#include "test/cmd_test.h"
+#include "judge_commands.h"
+#include "run_commands.h"
+#include "shell_commands.h"
+#include "watch_commands.h"
 
 const struct command *const commands[] = {
     &command_up,        &command_down,       &command_ls,          &command_use,

@@ -7,27 +7,14 @@
 
 #include "base/assert.h"
 #include "command/arguments.h"
+#include "judge_commands.h"
 #include "project/needs.h"
+#include "run_commands.h"
+#include "watch_commands.h"
 
 #define SEPARATORS ",-:>!"
 
 enum { ANSWER_MS = 30000 };
-
-static bool is_among(const struct command *command, const char *const *names)
-{
-    while (*names != nullptr && strcmp(*names, command->name) != 0) {
-        names++;
-    }
-
-    return *names != nullptr;
-}
-
-/* Their faults and clients have ids and slots in the application's status table. */
-static bool uses_faults(const struct command *command)
-{
-    return is_among(command,
-                    (const char *const[]){"partition", "link", "disk", "clock", "heal", nullptr});
-}
 
 /* Returns why the command works neither in an application nor in a needed cluster, or nullptr. */
 static const char *find_obstacle(const struct call *call)
@@ -40,8 +27,7 @@ static const char *find_obstacle(const struct call *call)
         return "its clusters keep the members and the addresses that they were created with";
     }
 
-    return strcmp(call->command->name, "restore") == 0 ? "its clusters would no longer agree"
-                                                       : nullptr;
+    return call->command == &command_restore ? "its clusters would no longer agree" : nullptr;
 }
 
 static void refuse_obstacle(const struct call *call, const char *application)
@@ -60,12 +46,14 @@ static void check_needed(const struct call *call, const char *application)
     refuse_obstacle(call, application);
 
     /* With these options, the benchmark creates a cluster of its own. */
-    const struct options *options = &call->options;
-    bool makes_faults = call->command == &command_chaos ||
-                        (call->command == &command_failover && !options_given(options, "like") &&
-                         !options_given(options, "file"));
-    if (makes_faults || uses_faults(call->command) ||
-        is_among(call->command, (const char *const[]){"exec", "proxy", nullptr})) {
+    const struct command *command = call->command;
+    bool is_benchmark = command == &command_failover && !options_given(&call->options, "like") &&
+                        !options_given(&call->options, "file");
+
+    /* Faults and clients have their ids and slots in the application's status table. */
+    bool adds_client = command == &command_exec || command == &command_proxy;
+    if (is_benchmark || adds_client || command_has(command, COMMAND_RANDOM_FAULTS) ||
+        command_has(command, COMMAND_FAULT_RULES)) {
         needs_refuse_needed(call);
     }
 }
@@ -289,7 +277,7 @@ static int run_in_application(struct call *call, const struct needed_clusters *n
     const struct command *command = call->command;
     refuse_obstacle(call, call->paths.name);
 
-    if (uses_faults(command)) {
+    if (command_has(command, COMMAND_FAULT_RULES)) {
         return run_fault(call, needs);
     }
 
@@ -303,7 +291,7 @@ static int run_in_application(struct call *call, const struct needed_clusters *n
     }
 
     bool takes_node = command->completes != nullptr && strcmp(command->completes, "nodes") == 0;
-    bool takes_targets = takes_node || (command->flags & COMMAND_TARGETS) != 0;
+    bool takes_targets = takes_node || command_has(command, COMMAND_TARGETS);
     if (takes_targets && call->argc > 0 && strchr(call->argv[0], '/') != nullptr) {
         return run_on_nodes(call, needs);
     }
@@ -313,7 +301,7 @@ static int run_in_application(struct call *call, const struct needed_clusters *n
 
 int needs_line_run(struct call *call)
 {
-    if ((call->command->flags & COMMAND_NO_CLUSTER) != 0) {
+    if (command_has(call->command, COMMAND_NO_CLUSTER)) {
         return call->command->run(call);
     }
 

@@ -83,30 +83,47 @@ static bool has_need(const struct raft_recipe *recipe, const char *name, size_t 
     return false;
 }
 
+/* Returns the length of the placeholder such as {etcd.hosts} at this brace; 0 if it is none. */
+static size_t measure_placeholder(const char *brace)
+{
+    const char *dot = brace + 1 + strspn(brace + 1, NAME_LETTERS);
+    if (*dot != '.') {
+        return 0;
+    }
+
+    const char *end = dot + 1 + strspn(dot + 1, NAME_LETTERS);
+    return *end == '}' ? (size_t)(end + 1 - brace) : 0;
+}
+
+static bool is_mistyped(const struct raft_recipe *recipe, const char *placeholder)
+{
+    const char *dot = strchr(placeholder, '.');
+    bool knows_name = has_need(recipe, placeholder + 1, (size_t)(dot - placeholder - 1));
+    bool knows_part = raft_text_starts_with(dot, RAFT_NEEDS_ADDRESSES) ||
+                      raft_text_starts_with(dot, RAFT_NEEDS_HOSTS) ||
+                      raft_text_starts_with(dot, RAFT_NEEDS_SHARED);
+
+    /* If both halves are unknown, it is another kind of placeholder or the program's own text. */
+    return knows_name != knows_part;
+}
+
 /* A mistyped placeholder would reach the program as text. */
 static void check_placeholders(struct raft_fields *fields, const struct raft_tree *value,
                                const struct raft_recipe *recipe)
 {
     for (const char *at = strchr(value->text, '{'); at != nullptr; at = strchr(at + 1, '{')) {
-        size_t name_bytes = strspn(at + 1, NAME_LETTERS);
-        const char *dot = at + 1 + name_bytes;
-        if (*dot != '.' || (at != value->text && at[-1] == '$')) {
+        bool is_variable = at != value->text && at[-1] == '$';
+        size_t bytes = measure_placeholder(at);
+        if (is_variable || bytes == 0 || !is_mistyped(recipe, at)) {
             continue;
         }
 
-        size_t part_bytes = strspn(dot + 1, NAME_LETTERS);
-        bool is_part = raft_text_starts_with(dot, RAFT_NEEDS_ADDRESSES) ||
-                       raft_text_starts_with(dot, RAFT_NEEDS_HOSTS) ||
-                       raft_text_starts_with(dot, RAFT_NEEDS_SHARED);
-
-        if (dot[1 + part_bytes] == '}' && is_part != has_need(recipe, at + 1, name_bytes)) {
-            const char *name = recipe->needs[0].name;
-            raft_fields_complain(
-                fields, value,
-                "unknown placeholder %.*s; expected one such as {%s" RAFT_NEEDS_ADDRESSES
-                " or {%s" RAFT_NEEDS_HOSTS,
-                (int)(name_bytes + part_bytes + 3), at, name, name);
-        }
+        const char *name = recipe->needs[0].name;
+        raft_fields_complain(
+            fields, value,
+            "unknown placeholder %.*s; expected one such as {%s" RAFT_NEEDS_ADDRESSES
+            " or {%s" RAFT_NEEDS_HOSTS,
+            (int)bytes, at, name, name);
     }
 }
 

@@ -563,17 +563,3 @@ bool raft_condition_lacks_node(const struct raft_condition *condition, const str
     }
     return false;
 }
-
-bool raft_condition_awaits_vote(const struct raft_view *view, const struct raft_view_node *node)
-{
-    if (raft_view_expects_vote(view, node)) {
-        return true;
-    }
-    if ((node->member & RAFT_MEMBER_JOINING) == 0 || view->leader == 0) {
-        return raft_view_is_voter(node) && raft_view_lacks_vote(node);
-    }
-    /* A joining node counts before it has heard the leader, unless it cannot hear it. */
-    bool runs = raft_view_is_up(node) || node->process == RAFT_SHM_PROCESS_STARTING;
-    return runs && !node->is_silent && (view->frozen || !node->frozen) &&
-           !raft_faults_is_cut(&view->faults, view->now, view->leader, node->id);
-}

@@ -158,6 +158,9 @@ enum raft_lag raft_condition_find_lag(const struct raft_view *view,
                                       const struct raft_view_node *node,
                                       const struct raft_view_node *leader);
 
+/* Evaluates `converged`. The term keeps the index that sampled nodes must pass. */
+bool raft_condition_converges(struct raft_condition_term *term, const struct raft_view *view);
+
 /* Prints the value of one term: "1 of 3 up, needs 2". */
 void raft_condition_print_value(const struct raft_condition *condition,
                                 const struct raft_condition_term *term,

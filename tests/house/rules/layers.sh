@@ -11,6 +11,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk -v folders="$folders" '
   BEGIN {
     for (i = split("library launcher observer programs simulator", names, " "); i > 0; i--) group_rank[names[i]] = i
     for (i = split("common run watch judge shell main.c", names, " "); i > 0; i--) wing_rank[names[i]] = i
+    for (wing in wing_rank) wing_of[wing] = wing
     for (i = split(folders, names, " "); i > 0; i--) {
       split(names[i], path, "/")
       wing_of[path[2]] = path[1]
@@ -106,6 +107,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk -v folders="$folders" '
         say(header " has one user, and it is not this file")
     if ($0 !~ /"/) next
     target = header
+    sub(/_commands\.h$/, "/", target)
     if (!sub(/\/.*/, "", target)) {
       if (path[1] == "lib") say("include from lib/ is written module/file.h: " header)
       next

@@ -12,7 +12,7 @@ static uint32_t rehearse_target(const struct call *call, const char *text)
     struct raft_target target;
     raft_random_seed(&random, 1);
     enum raft_error error =
-        (call->command->flags & COMMAND_CLIENTS) != 0
+        command_has(call->command, COMMAND_CLIENTS)
             ? raft_target_parse_end(text, call->view, &random, &target, why, sizeof why)
             : raft_target_parse(text, call->view, &random, &target, why, sizeof why);
 
@@ -106,7 +106,7 @@ static bool follows_wait(const char *argument, int argc, char *const *argv)
 void arguments_warn_of_victims(const struct call *call, int argc, char *const *argv)
 {
     enum command_group group = call->command->group;
-    bool has_targets = (call->command->flags & COMMAND_TARGETS) != 0;
+    bool has_targets = command_has(call->command, COMMAND_TARGETS);
     bool changes_targets = has_targets && (group == GROUP_NODES || group == GROUP_TIME);
     if (!changes_targets && group != GROUP_FAULTS) {
         return;

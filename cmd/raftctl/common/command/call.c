@@ -205,7 +205,7 @@ static int explain_no_cluster(const struct call *call, int cause)
     }
 
     bool has_others = list_clusters(call, names, sizeof names);
-    if (call->command == &command_down) {
+    if (command_has(call->command, COMMAND_STOPS_CLUSTER)) {
         return complain(call, EXIT_NO_SUCH,
                         has_others
                             ? "cluster %s does not exist. Clusters: %s. Select one with -c NAME"
@@ -287,7 +287,7 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
                         call->paths.name, call->paths.data);
     }
 
-    bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
+    bool needs_own = command_has(call->command, COMMAND_OWN_NODES);
     const struct raft_recipe_step *step = needs_own ? find_step(call) : nullptr;
     if (step != nullptr) {
         int code = check_step(call, step);
@@ -326,7 +326,7 @@ static int open_by_processes(struct call *call, bool stopped_is_fine, enum raft_
     }
 
     call->view = view;
-    if ((call->command->flags & COMMAND_ANY_VERSION) != 0) {
+    if (command_has(call->command, COMMAND_ANY_VERSION)) {
         return EXIT_DONE;
     }
 
@@ -464,7 +464,7 @@ static int check_client(const struct call *call)
         return EXIT_DONE;
     }
 
-    bool is_refused = call->command == &command_load || call->command == &command_bench;
+    bool is_refused = command_has(call->command, COMMAND_LOADS);
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         is_refused |= (raft_fault_slots(&view->faults.list[i]) & client) != 0;
     }
@@ -496,7 +496,7 @@ static int check_command(const struct call *call)
     const struct command *command = call->command;
     if (lacks_control(call)) {
         /* Some changes are only requests to the leader, which may run elsewhere. */
-        if ((command->flags & COMMAND_ASKS_LEADER) != 0 &&
+        if (command_has(command, COMMAND_ASKS_LEADER) &&
             raft_view_can(call->view, RAFT_CAN_ASK_LEADER)) {
             return EXIT_DONE;
         }
@@ -511,7 +511,7 @@ static int check_command(const struct call *call)
         return code;
     }
 
-    return (command->flags & COMMAND_OWN_NODES) != 0 ? call_own_nodes(call) : EXIT_DONE;
+    return command_has(command, COMMAND_OWN_NODES) ? call_own_nodes(call) : EXIT_DONE;
 }
 
 int call_open(struct call *call, bool stopped_is_fine)
@@ -573,7 +573,7 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
     }
 
     enum raft_error error =
-        (call->command->flags & COMMAND_CLIENTS) != 0
+        command_has(call->command, COMMAND_CLIENTS)
             ? raft_target_parse_end(text, call->view, &random, target, message, sizeof message)
             : raft_target_parse(text, call->view, &random, target, message, sizeof message);
     if (error != RAFT_OK) {
@@ -583,8 +583,8 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
     }
 
     /* Scripts use the output of these commands as a value, and bats adds stderr to it. */
-    bool prints_value = call->command == &command_status || call->command == &command_port ||
-                        call->command->app != nullptr;
+    bool prints_value =
+        command_has(call->command, COMMAND_PRINTS_VALUE) || call->command->app != nullptr;
     if (target->picked && (!prints_value || isatty(STDERR_FILENO))) {
         say(call, "picked %s", names_of(target).text);
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * A struct command has the names, arguments, options and help of a command, and the function that
- * runs it. Commands are defined in the files cmd_*.c, and commands.c lists them. Help, completion
- * and the test of the manual read the same list.
+ * runs it. Commands are defined in the files cmd_*.c and declared in WING_commands.h, and
+ * commands.c lists them. Help, completion and the test of the manual read the same list.
  *
  * A call is one run of a command. After call_open() it has the cluster's status table in shared
  * memory (the "table") and a copy of the table's contents (the "view").
@@ -35,18 +35,26 @@ constexpr int REAL_RATE_PPM = 1000000; /* view->rate if the cluster's clock runs
 #define CLIENT_VARIABLE "RAFTCTL_CLIENT"
 
 enum command_flags {
-    COMMAND_HIDDEN = 1,        /* internal: not in help, completion or man page */
-    COMMAND_NO_CLUSTER = 2,    /* does not look at a cluster: no name is chosen for it */
-    COMMAND_OPTIONLESS = 4,    /* its arguments are left as they are (conditions, internal words) */
-    COMMAND_SIGNALS = 8,       /* -9 and -TERM stand for -s 9 and -s TERM */
-    COMMAND_NO_JSON = 16,      /* what it prints is for people or shells: --json is refused */
-    COMMAND_NO_SCRIPT = 32,    /* a script of `raftctl run` must not use it */
-    COMMAND_ANY_VERSION = 64,  /* works too for a cluster that another version started */
-    COMMAND_OWN_NODES = 256,   /* needs raftctl's own nodes: a program of the user cannot do it */
-    COMMAND_ASKS_LEADER = 512, /* also for a connected cluster whose leader takes requests */
-    COMMAND_CLIENTS = 4096,    /* its targets may name the clients of `exec` */
-    COMMAND_PASSES_WORDS = 16384, /* words after its targets and `--` are for the nodes */
-    COMMAND_TARGETS = 128 /* its arguments are targets; the command gets them as one: "n3,n4" */
+    COMMAND_HIDDEN = 1 << 0,         /* internal: not in help, completion or man page */
+    COMMAND_NO_CLUSTER = 1 << 1,     /* does not look at a cluster: no name is chosen for it */
+    COMMAND_OPTIONLESS = 1 << 2,     /* its arguments are left as they are (conditions, for one) */
+    COMMAND_SIGNALS = 1 << 3,        /* -9 and -TERM stand for -s 9 and -s TERM */
+    COMMAND_NO_JSON = 1 << 4,        /* what it prints is for people or shells: --json is refused */
+    COMMAND_NO_SCRIPT = 1 << 5,      /* a script of `raftctl run` must not use it */
+    COMMAND_ANY_VERSION = 1 << 6,    /* works too for a cluster that another version started */
+    COMMAND_TARGETS = 1 << 7,        /* its arguments are targets, which it gets as one: "n3,n4" */
+    COMMAND_OWN_NODES = 1 << 8,      /* needs raftctl's own nodes: a user's program cannot do it */
+    COMMAND_ASKS_LEADER = 1 << 9,    /* also for a connected cluster whose leader takes requests */
+    COMMAND_CLIENTS = 1 << 10,       /* its targets may name the clients of `exec` */
+    COMMAND_PASSES_WORDS = 1 << 11,  /* words after its targets and `--` are for the nodes */
+    COMMAND_JUDGES = 1 << 12,        /* gives a verdict, which a test must not lose */
+    COMMAND_RANDOM_FAULTS = 1 << 13, /* injects faults under its own clients until it is stopped */
+    COMMAND_FAULT_RULES = 1 << 14,   /* changes the list of faults in the status table */
+    COMMAND_LOADS = 1 << 15,         /* writes many keys of its own choice */
+    COMMAND_PRINTS_VALUE = 1 << 16,  /* scripts use its output as a value */
+    COMMAND_GRACE = 1 << 17,         /* stops nodes, and --timeout is their grace period */
+    COMMAND_STOPS_CLUSTER = 1 << 18, /* does not need its cluster afterwards */
+    COMMAND_READS_NAME = 1 << 19     /* may learn the name of its cluster only from a file */
 };
 
 /* The headings of `raftctl help`. */
@@ -61,6 +69,13 @@ enum command_group {
     GROUP_NONE /* not listed */
 };
 
+/* An option that a command accepts, but never uses if it has neither `with` nor `without`. */
+struct ignored_option {
+    const char *name;    /* nullptr = none */
+    const char *with;    /* it is ignored if this option is given */
+    const char *without; /* it is ignored unless this option is given */
+};
+
 struct command {
     const char *name;
     const char *alias; /* nullptr = none */
@@ -73,6 +88,7 @@ struct command {
     const char *completes_rest; /* and those after it; nullptr = nothing to offer */
     const char *app;            /* the state machine that it needs; nullptr = any */
     unsigned flags;
+    struct ignored_option ignores;
     int args_min;
     int args_max; /* -1 = any number */
     /* Ends the program if the arguments or options are wrong. It changes nothing and opens no
@@ -80,6 +96,11 @@ struct command {
     void (*check)(struct call *call);
     int (*run)(struct call *call);
 };
+
+static inline bool command_has(const struct command *command, enum command_flags flag)
+{
+    return (command->flags & flag) != 0;
+}
 
 /* The argv[0] with which `test` runs `up`. Unlike a variable, it does not reach the nodes. */
 #define PROGRAM_OF_TEST "raftctl-test-up"
@@ -332,23 +353,5 @@ void print_seq(const struct call *call, const char *what, uint64_t seq);
 [[gnu::format(printf, 4, 5)]]
 void print_change(const struct call *call, const struct raft_json *answer,
                   const struct raft_target *target, const char *format, ...);
-
-/* -- the commands (cmd_*.c) -- */
-extern const struct command command_up, command_down, command_ls, command_use, command_path,
-    command_config, command_export, command_connect, command_port;
-extern const struct command command_start, command_stop, command_restart, command_member,
-    command_transfer, command_campaign, command_snapshot;
-extern const struct command command_kill, command_pause, command_resume, command_partition,
-    command_link, command_disk, command_clock, command_heal, command_exec, command_faults,
-    command_chaos;
-extern const struct command command_freeze, command_thaw, command_step, command_held, command_break,
-    command_continue, command_rate, command_poke;
-extern const struct command command_status, command_top, command_events, command_timeline,
-    command_report, command_web, command_logs, command_log, command_inspect;
-extern const struct command command_put, command_get, command_del, command_cas, command_bank,
-    command_queue, command_call, command_ask, command_load, command_bench, command_failover;
-extern const struct command command_wait, command_assert, command_check, command_trace, command_run,
-    command_sim, command_lab, command_completion, command_version, command_help, command_supervise,
-    command_names, command_chaos_guard, command_review, command_allow;
 
 #endif

@@ -67,7 +67,7 @@ static void explain_lookalike(int argc, char *const *argv)
 static void explain_client_fault(const struct command *command, int argc, char *const *argv)
 {
     if (command == nullptr || command->group != GROUP_FAULTS ||
-        strcmp(command->name, "chaos") == 0) {
+        command_has(command, COMMAND_RANDOM_FAULTS)) {
         return; /* chaos has an option --clients. */
     }
 

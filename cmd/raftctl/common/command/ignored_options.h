@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Notes the options that were typed but have no effect. A table lists the cases that the command
- * line alone decides. A command that must look further calls call_warn_ignored() itself.
+ * Notes the options that were typed but have no effect. A command's `ignores` has the case that the
+ * command line alone decides. One that must look further calls call_warn_ignored() itself.
  */
 #ifndef RAFTCTL_IGNORED_OPTIONS_H
 #define RAFTCTL_IGNORED_OPTIONS_H
 
 #include "command/command.h"
+
+/* Returns whether the option would have no effect on this call, whether it was typed or not. */
+bool ignored_options_has(const struct call *call, const char *name);
 
 void ignored_options_note(const struct call *call);
 

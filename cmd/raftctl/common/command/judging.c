@@ -54,16 +54,11 @@ static void accept_withdrawal(void)
     }
 }
 
-static bool judges(const struct command *command)
-{
-    return command == &command_wait || command == &command_assert || command == &command_check ||
-           command == &command_chaos || command == &command_run;
-}
-
 void judging_begin(const struct call *call, int argc, char *const *argv)
 {
     /* A script answers for its commands. */
-    if (!judges(call->command) || !test_is_running() || getenv("RAFTCTL_IN_RUN") != nullptr) {
+    if (!command_has(call->command, COMMAND_JUDGES) || !test_is_running() ||
+        getenv("RAFTCTL_IN_RUN") != nullptr) {
         return;
     }
 
@@ -76,7 +71,7 @@ void judging_begin(const struct call *call, int argc, char *const *argv)
     entry.pid = getpid();
 
     /* The writes of chaos are unread until it has ended, whoever stops it. */
-    if (call->command != &command_chaos) {
+    if (!command_has(call->command, COMMAND_RANDOM_FAULTS)) {
         accept_withdrawal();
     }
     test_open(entry.key, "%s has ended without a verdict", entry.line.text);

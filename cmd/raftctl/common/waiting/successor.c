@@ -43,7 +43,7 @@ struct watch {
 static bool read_time_limit(const struct call *call, uint64_t *ms)
 {
     *ms = TIMEOUT_MS;
-    if (call->command != &command_stop && options_given(&call->options, "timeout")) {
+    if (!command_has(call->command, COMMAND_GRACE) && options_given(&call->options, "timeout")) {
         *ms = call_timeout(call, TIMEOUT_MS);
         return true;
     }

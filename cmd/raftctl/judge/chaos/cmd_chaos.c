@@ -115,6 +115,7 @@ const struct command command_chaos = {
                "  raftctl chaos --for 30s --clients 3\n"
                "  raftctl chaos --seed 7 --faults crash,partition",
     .options = chaos_options,
+    .flags = COMMAND_JUDGES | COMMAND_RANDOM_FAULTS,
     .args_max = 1, /* for a better error */
     .check = check_chaos,
     .run = run_chaos,

@@ -113,6 +113,7 @@ const struct command command_failover = {
                "  raftctl bench failover --leader n1 --vary 'by=kill n1,n2,partition n1,n2'",
     .options = failover_options,
     .flags = COMMAND_HIDDEN,
+    .ignores = {.name = "cluster", .with = "file"},
     .args_max = -1,
     .check = check_failover,
     .run = run_failover,

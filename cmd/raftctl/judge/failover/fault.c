@@ -7,16 +7,23 @@
 #include "base/words.h"
 #include "faults/line.h"
 #include "faults/split.h"
+#include "run_commands.h"
 
 static const struct bench_verb {
     const struct command *command;
-    const char
-        *of_leader; /* its arguments, before and after the leader; nullptr = it needs a line */
-    const char *after;
+    const char *of_leader; /* the arguments before the leader; nullptr = it needs a line */
+    const char *after;     /* those after the leader */
+    struct failover_fault effects;
 } verbs[] = {
-    {&command_kill, "", ""},      {&command_stop, "", ""},
-    {&command_pause, "", ""},     {&command_partition, "isolate ", ""},
-    {&command_disk, "", " hold"}, {&command_link, nullptr, nullptr},
+    {&command_kill, "", "", {.ends_process = true}},
+    {&command_stop, "", "", {.ends_process = true, .may_hand_over = true}},
+    {&command_pause, "", "", {}},
+    {&command_partition, "isolate ", "", {}},
+    {&command_disk,
+     "",
+     " hold",
+     {.needs_disk_faults = true, .may_hand_over = true, .hits_disk = true}},
+    {&command_link, nullptr, nullptr, {.impairs_links = true}},
 };
 
 /* The parts of a command line. */
@@ -55,7 +62,7 @@ static bool parse(const struct failover_fault *fault, struct parsed *parsed, cha
     char *argv[RAFT_WORDS_MAX];
     int argc = (int)parsed->words.count - 1;
     memcpy((void *)argv, (void *)(parsed->words.words + 1), (size_t)argc * sizeof *argv);
-    if ((fault->command->flags & COMMAND_SIGNALS) != 0) {
+    if (command_has(fault->command, COMMAND_SIGNALS)) {
         translate_signal(argc, argv);
     }
     return options_parse(&parsed->options, argc, argv, false, why, bytes);
@@ -112,7 +119,7 @@ static const char *refuse_line(const struct command *command, const struct optio
         return refuse_effect(command, options);
     }
 
-    for (int i = 0; (command->flags & COMMAND_TARGETS) != 0 && i < options->argc; i++) {
+    for (int i = 0; command_has(command, COMMAND_TARGETS) && i < options->argc; i++) {
         if (!raft_target_is_well_formed(options->argv[i], nullptr)) {
             return "invalid target (see raftctl help targets)";
         }
@@ -152,14 +159,9 @@ struct failover_fault failover_fault_read(const struct call *call, const char *o
     }
 
     const struct command *command = verb->command;
-    struct failover_fault fault = {
-        .command = command,
-        .is_line = is_line,
-        .needs_disk_faults = command == &command_disk,
-        .ends_process = command == &command_kill || command == &command_stop,
-        .may_hand_over = command == &command_stop || command == &command_disk,
-        .hits_disk = command == &command_disk,
-        .impairs_links = command == &command_link};
+    struct failover_fault fault = verb->effects;
+    fault.command = command;
+    fault.is_line = is_line;
     if (strlen(text) >= sizeof fault.name) {
         fatal(call, EXIT_USAGE, "%s%.40s...: a fault can have at most %zu bytes", option, text,
               sizeof fault.name - 1);

@@ -11,6 +11,7 @@
 #include "cluster/remove.h"
 #include "inject/undo.h"
 #include "project/clusters.h"
+#include "run_commands.h"
 #include "spec/recipe_access.h"
 #include "spec/variant.h"
 

@@ -16,8 +16,6 @@ struct scratch {
     struct raft_process guard; /* pid 0 = the cluster was not begun */
 };
 
-extern const struct command command_discard;
-
 /* Starts a variant (spec/variant.h), and waits for its leader. Returns an exit code; the caller
  * looks at child->signal. Call scratch_remove() in any case. */
 int scratch_start(const struct call *call, const struct raft_spec *variant,

@@ -49,6 +49,7 @@ const struct command command_lab = {
     .options = lab_options,
     .completes = "exercises",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON | COMMAND_NO_SCRIPT,
+    .ignores = {.name = "cluster"},
     .args_max = 1,
     .check = check_lab,
     .run = run_lab,

@@ -56,7 +56,7 @@ const struct command command_run = {
                "`raftctl help raftctl`.",
     .options = run_options,
     .completes = "files",
-    .flags = COMMAND_NO_SCRIPT,
+    .flags = COMMAND_NO_SCRIPT | COMMAND_JUDGES | COMMAND_READS_NAME,
     .args_min = 1,
     .args_max = 1,
     .check = check_files,

@@ -2,6 +2,8 @@
 /* Reads the clusters and the allowances from the lines of a script. */
 #include "scripts/script_verdict.h"
 
+#include "judge_commands.h"
+#include "run_commands.h"
 #include "verdict/verdict.h"
 
 void script_verdict_begin(struct period *period, const struct call *call)

@@ -24,6 +24,7 @@
 #include "inject/named_client.h"
 #include "process/sockets.h"
 #include "project/project.h"
+#include "run_commands.h"
 #include "spec/recipe.h"
 #include "test/home.h"
 #include "tree/tree.h"
@@ -408,10 +409,10 @@ static int run_test(struct call *call)
     if (options_given(&call->options, "help")) {
         call->argv = &command_test.name;
         call->argc = 1;
-        return command_help.run(call);
+        return command_find("help")->run(call);
     }
     if (options_given(&call->options, "version")) {
-        return command_version.run(call);
+        return command_find("version")->run(call);
     }
 
     struct client_command client = {.name = options_text(&call->options, "client", "app"),

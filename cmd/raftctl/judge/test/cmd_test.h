@@ -6,8 +6,8 @@
 #define RAFTCTL_TEST_CMD_TEST_H
 
 #include "command/command.h"
-
-extern const struct command command_test;
+#include "judge_commands.h"
+#include "run_commands.h"
 
 /* Returns the options that a command accepts besides those in its table, or nullptr. */
 static inline const struct option_row *command_further_options(const struct command *command)

@@ -35,6 +35,7 @@ const struct command command_allow = {
     .completes = "violation|crash|warning|unused",
     .completes_rest = "violation|crash|warning|unused",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
+    .ignores = {.name = "cluster"},
     .args_min = 1,
     .args_max = -1,
     .check = check_allow,

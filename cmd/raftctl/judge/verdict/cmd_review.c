@@ -18,6 +18,7 @@
 #include "base/assert.h"
 #include "base/random.h"
 #include "children/self_command.h"
+#include "run_commands.h"
 #include "verdict/finish.h"
 #include "verdict/verdict.h"
 

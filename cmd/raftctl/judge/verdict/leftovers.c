@@ -15,7 +15,9 @@
 #include "base/process.h"
 #include "command/judging.h"
 #include "command/test_warnings.h"
+#include "judge_commands.h"
 #include "review/period.h"
+#include "run_commands.h"
 #include "waiting/read_request.h"
 
 enum { START_MS = 5000, POLL_MS = 5 };
@@ -151,8 +153,7 @@ static struct leftovers find_processes(void)
 /* The supervisor and the guards are hidden commands. */
 static bool is_users_command(const struct leftover *process)
 {
-    bool is_internal =
-        process->command != nullptr && (process->command->flags & COMMAND_HIDDEN) != 0;
+    bool is_internal = process->command != nullptr && command_has(process->command, COMMAND_HIDDEN);
     return process->is_raftctl && !process->is_nested && !is_internal;
 }
 
@@ -331,7 +332,7 @@ void leftovers_end_commands(void)
     for (size_t i = 0; i < found.count; i++) {
         const struct command *command = found.list[i].command;
         if (command != nullptr && command != &command_supervise &&
-            (command->flags & COMMAND_HIDDEN) != 0) {
+            command_has(command, COMMAND_HIDDEN)) {
             (void)await_end(&found.list[i], 0, GUARD_MS); /* The same applies. */
         }
     }

@@ -9,8 +9,6 @@
 #include "cluster/swap.h"
 #include "command/command.h"
 
-extern const struct command command_backup, command_restore;
-
 /* -- the nodes' logs (logs.c) -- */
 
 /* Reads the description of the cluster, and opens it if it runs. Refuses kinds of nodes whose data

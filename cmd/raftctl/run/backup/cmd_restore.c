@@ -19,6 +19,7 @@
 #include "project/cluster_file.h"
 #include "project/project.h"
 #include "review/review.h"
+#include "run_commands.h"
 #include "spec/data_copy.h"
 #include "state/node_warnings.h"
 #include "up/up.h"

@@ -49,7 +49,7 @@ const struct command command_down = {
                "  raftctl down               # stop the cluster and keep its data\n"
                "  raftctl down --wipe --yes  # delete the cluster",
     .options = down_options,
-    .flags = COMMAND_ANY_VERSION,
+    .flags = COMMAND_ANY_VERSION | COMMAND_STOPS_CLUSTER,
     .args_max = -1, /* for a better error */
     .check = check_down,
     .run = run_down,

@@ -17,6 +17,7 @@ const struct command command_use = {
     .details = "Makes NAME the current cluster, which commands use unless you pass `-c`.",
     .completes = "clusters",
     .flags = COMMAND_NO_CLUSTER,
+    .ignores = {.name = "cluster"},
     .args_min = 1,
     .args_max = 1,
     .check = check_use,

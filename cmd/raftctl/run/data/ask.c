@@ -299,7 +299,7 @@ static void check_connected(const struct call *call)
               call->paths.name, app);
     }
 
-    if (call->command == &command_load || call->command == &command_bench) {
+    if (command_has(call->command, COMMAND_LOADS)) {
         fatal(call, EXIT_REFUSED,
               "cluster %s is remote, and %s would overwrite its keys; select a local cluster with "
               "-c NAME",

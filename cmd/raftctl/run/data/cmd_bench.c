@@ -86,6 +86,7 @@ const struct command command_bench = {
                "  raftctl bench --clients 16 --reads 50 --for 5s",
     .completes = "failover",
     .options = bench_options,
+    .flags = COMMAND_LOADS,
     .check = check_bench,
     .run = run_bench,
 };

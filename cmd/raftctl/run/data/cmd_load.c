@@ -53,6 +53,7 @@ const struct command command_load = {
                "Examples:\n"
                "  raftctl load --rate 50 --for 10s",
     .options = load_options,
+    .flags = COMMAND_LOADS,
     .check = ask_check_nodes,
     .run = run_load,
 };

@@ -52,6 +52,7 @@ const struct command command_export = {
                "and transport. You must pass the other options again.",
     .options = export_options,
     .completes = "systemd|compose|kubernetes",
+    .ignores = {.name = "cluster", .with = "file"},
     .args_min = 1,
     .args_max = 1,
     .check = check_export,

@@ -30,6 +30,7 @@ const struct command command_clock = {
     .options = clock_options,
     .completes = "targets",
     .completes_rest = "rate=4|rate=0.5|offset=+1h|offset=-1h",
+    .flags = COMMAND_FAULT_RULES,
     .args_min = 2,
     .args_max = -1,
     .check = fault_check,

@@ -29,6 +29,7 @@ const struct command command_disk = {
     .options = disk_options,
     .completes = "targets",
     .completes_rest = RAFT_DISK_FAULTS(EXAMPLE, "|"),
+    .flags = COMMAND_FAULT_RULES,
     .args_min = 2,
     .args_max = -1,
     .check = fault_check,

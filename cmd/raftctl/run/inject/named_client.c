@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "command/mistakes.h"
 #include "command/test_warnings.h"
+#include "run_commands.h"
 #include "spec/needs.h"
 
 enum { TIMEOUT_MS = 30000 };

@@ -9,8 +9,6 @@
 #include "command/command.h"
 #include "relay/relay.h"
 
-extern const struct command command_proxy;
-
 /* Refuses a name that no cluster would accept. */
 void named_client_check_name(const struct call *call, const char *name);
 

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/process.h"
+#include "run_commands.h"
 #include "shm/clients.h"
 
 enum { ANSWER_MS = 30000, EFFECT_MS = 5000 };

@@ -119,7 +119,7 @@ const struct command command_stop = {
                "  raftctl stop n3",
     .options = stop_options,
     TARGETS_AND_CLIENTS,
-    .flags = COMMAND_TARGETS,
+    .flags = COMMAND_TARGETS | COMMAND_GRACE,
     .args_min = 1,
     .check = check_targets,
     .run = run_stop,
@@ -145,7 +145,7 @@ const struct command command_restart = {
                "  raftctl restart n1 --program /opt/etcd/etcd  # upgrade one node",
     .options = restart_options,
     ANY_TARGETS,
-    .flags = COMMAND_TARGETS | COMMAND_PASSES_WORDS,
+    .flags = COMMAND_TARGETS | COMMAND_PASSES_WORDS | COMMAND_GRACE,
     .args_min = 1,
     .check = check_targets,
     .run = run_restart,
@@ -345,12 +345,11 @@ static const struct raft_json *send_change(struct call *call, const struct raft_
         add_signal(call, request, signal);
     }
 
-    if ((call->command->flags & COMMAND_PASSES_WORDS) != 0) {
+    if (command_has(call->command, COMMAND_PASSES_WORDS)) {
         own_command_add(call, request);
     }
 
-    /* For stop and restart, --timeout is the grace period. */
-    bool has_grace = call->command == &command_stop || call->command == &command_restart;
+    bool has_grace = command_has(call->command, COMMAND_GRACE);
     uint32_t timeout_ms = request_timeout(call, has_grace ? GRACE_MS : ANSWER_MS);
     raft_json_add_integer(request, "timeout_ms", timeout_ms);
 
@@ -430,7 +429,7 @@ static int change_nodes(struct call *call, const char *done, int signal)
         say_paused_nodes(call, &target);
     }
 
-    bool has_stopped = call->command == &command_stop || call->command == &command_restart;
+    bool has_stopped = command_has(call->command, COMMAND_GRACE);
     if (has_stopped) {
         note_failed_shutdowns(call, answer);
     }

@@ -11,8 +11,10 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "command/ignored_options.h"
 #include "project/cluster_file.h"
 #include "project/clusters.h"
+#include "run_commands.h"
 
 static void write_record(const struct call *call, const char *name, const char *path)
 {
@@ -155,24 +157,19 @@ void project_warn(const struct call *call)
  * cluster only after it has read a file. */
 static bool chooses_for_itself(const struct call *call)
 {
-    const struct command *command = call->command;
-    if (command == &command_down) {
+    if (command_has(call->command, COMMAND_STOPS_CLUSTER)) {
         return options_given(&call->options, "all");
     }
 
-    if (command == &command_export || command == &command_failover) {
-        return options_given(&call->options, "file");
-    }
-
-    return command == &command_up || command == &command_connect || command == &command_run;
+    return command_has(call->command, COMMAND_READS_NAME) || ignored_options_has(call, "cluster");
 }
 
 static bool destroys_data(const struct call *call)
 {
-    if (call->command == &command_down) {
+    if (command_has(call->command, COMMAND_STOPS_CLUSTER)) {
         return options_given(&call->options, "wipe");
     }
-    return call->command == command_find("restore");
+    return call->command == &command_restore;
 }
 
 void project_choose(struct call *call)
@@ -197,7 +194,7 @@ void project_choose(struct call *call)
     (void)complain(call, EXIT_DONE, "using cluster %s of %s", project.cluster, project.file);
 
     /* A plain `up` does not fall back, and would create an empty cluster. */
-    if (call->command == &command_down) {
+    if (command_has(call->command, COMMAND_STOPS_CLUSTER)) {
         (void)complain(call, EXIT_DONE, "to start it again from here, run: raftctl -c %s up",
                        project.cluster);
     }

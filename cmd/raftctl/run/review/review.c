@@ -126,7 +126,8 @@ void review_before_removal(const struct call *call)
         return;
     }
 
-    own.command = &command_check; /* The command itself says if it does not suit the cluster. */
+    own.command =
+        command_find("check"); /* The real command says if it does not suit the cluster. */
     if (call_open(&own, true) == EXIT_DONE) {
         review_before_loss(&own);
     }

@@ -23,6 +23,7 @@ const struct command command_continue = {
     .details = "Restarts the clock, like `thaw`. With `--wait`, it returns when a breakpoint\n"
                "stops the cluster again, and prints the breakpoint, the node and the message.",
     .options = continue_options,
+    .ignores = {.name = "timeout", .without = "wait"},
     .check = check_nothing_more,
     .run = run_continue,
 };

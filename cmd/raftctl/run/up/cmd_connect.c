@@ -62,6 +62,7 @@ const struct command command_connect = {
                "connected.",
     .options = connect_options,
     .completes = "files",
+    .flags = COMMAND_READS_NAME,
     .args_min = 1,
     .args_max = 1,
     .check = check_files,

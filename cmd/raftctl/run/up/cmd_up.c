@@ -183,6 +183,7 @@ const struct command command_up = {
     .options = up_options,
     .completes = "program",
     .completes_rest = "program",
+    .flags = COMMAND_READS_NAME,
     .args_max = -1,
     .check = check_up,
     .run = run_up,

@@ -13,7 +13,10 @@
 #include "base/file.h"
 #include "base/input.h"
 #include "command_line.h"
+#include "judge_commands.h"
+#include "run_commands.h"
 #include "supervisor/spawn.h"
+#include "watch_commands.h"
 
 enum { REHEARSAL_SECONDS_MAX = 10 }; /* A file on the line may be on an unreachable mount. */
 
@@ -24,7 +27,7 @@ static bool accept_cluster(const struct command *command, const char *name)
     }
 
     /* Such a command would ignore the name. */
-    if ((command->flags & COMMAND_NO_CLUSTER) != 0 && command != &command_sim) {
+    if (command_has(command, COMMAND_NO_CLUSTER) && command != &command_sim) {
         return false;
     }
 
@@ -50,7 +53,7 @@ bool accept_form(const struct draft *draft)
 
     const struct command *command = parsed.command;
     const struct draft *arguments = &parsed.arguments;
-    bool has_targets = (command->flags & COMMAND_TARGETS) != 0 && command != &command_logs;
+    bool has_targets = command_has(command, COMMAND_TARGETS) && command != &command_logs;
     for (int i = 0; has_targets && i < arguments->count; i++) {
         if (!raft_target_is_well_formed(arguments->words[i], lookup_nodes(draft))) {
             return false;

@@ -10,6 +10,7 @@
 #include "advice/phrases.h"
 #include "advice/rewrite.h"
 #include "base/array.h"
+#include "run_commands.h"
 
 enum { COST_MAX = 8 }; /* A draft that needs more corrections is no longer what was meant. */
 enum { DRAFTS_MAX = 200, REHEARSALS_MAX = 32 }; /* These bound the time of a search. */
@@ -218,7 +219,7 @@ static bool needs_advice(const struct call *call)
 
     /* The error says to omit --json. */
     bool lacks_json =
-        (command->flags & COMMAND_NO_JSON) != 0 || options_given(&call->options, "help");
+        command_has(command, COMMAND_NO_JSON) || options_given(&call->options, "help");
     return !call->json || !lacks_json;
 }
 

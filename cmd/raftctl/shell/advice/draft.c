@@ -79,7 +79,7 @@ int draft_end(const struct draft *draft)
 const struct command *draft_command(const struct draft *draft)
 {
     const struct command *command = draft->count > 0 ? command_find(draft->words[0]) : nullptr;
-    return command != nullptr && (command->flags & COMMAND_HIDDEN) == 0 ? command : nullptr;
+    return command != nullptr && !command_has(command, COMMAND_HIDDEN) ? command : nullptr;
 }
 
 bool draft_parse(const struct draft *draft, struct draft_parsed *parsed)
@@ -100,7 +100,7 @@ bool draft_parse(const struct draft *draft, struct draft_parsed *parsed)
     for (int i = 0; i < argc; i++) {
         argv[i] = copy.words[first + i];
     }
-    if ((parsed->command->flags & COMMAND_SIGNALS) != 0) {
+    if (command_has(parsed->command, COMMAND_SIGNALS)) {
         translate_signal(argc, argv);
     }
 

@@ -7,6 +7,9 @@
 
 #include "advice/lookup.h"
 #include "advice/phrases.h"
+#include "judge_commands.h"
+#include "run_commands.h"
+#include "shell_commands.h"
 #include "spec/program.h"
 #include "test/cmd_test.h"
 
@@ -435,7 +438,7 @@ static void correct_target(const struct place *place)
     }
 
     /* Outside a link, "n1-n3" would include n2. */
-    if ((place->command->flags & COMMAND_TARGETS) == 0) {
+    if (!command_has(place->command, COMMAND_TARGETS)) {
         replace_sign(place, "<->", "-", LIKELY);
         replace_sign(place, "<>", "-", LIKELY);
         replace_sign(place, "_", "-", LIKELY);
@@ -549,7 +552,7 @@ static void split_sides(const struct place *place)
 static void swap_with_next(const struct place *place)
 {
     /* The order of targets means nothing, and these commands have one argument at most. */
-    if ((place->command->flags & COMMAND_TARGETS) != 0 || takes_node_count(place->command)) {
+    if (command_has(place->command, COMMAND_TARGETS) || takes_node_count(place->command)) {
         return;
     }
 

@@ -17,8 +17,11 @@
 #include "help/manual.h"
 #include "help/manual_search.h"
 #include "help/pager.h"
+#include "judge_commands.h"
 #include "output/print.h"
 #include "project/recipes.h"
+#include "run_commands.h"
+#include "shell_commands.h"
 #include "sim/sim.h"
 #include "spec/program.h"
 #include "top/keys.h"
@@ -57,6 +60,7 @@ const struct command command_help = {
                "  raftctl help change the election timeout",
     .completes = "topics",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
+    .ignores = {.name = "cluster"},
     .args_max = 32,
     .check = check_by_running,
     .run = run_help,
@@ -227,7 +231,7 @@ static void print_overview(void)
 {
     char names[1024] = "Also:";
     for (uint32_t i = 0; i < commands_count; i++) {
-        if ((commands[i]->flags & COMMAND_HIDDEN) == 0 && !is_in_overview(commands[i])) {
+        if (!command_has(commands[i], COMMAND_HIDDEN) && !is_in_overview(commands[i])) {
             append(names, sizeof names, " %s", commands[i]->name);
         }
     }
@@ -249,7 +253,7 @@ static void print_all(void)
     for (size_t g = 0; g < sizeof groups / sizeof groups[0]; g++) {
         printf("%s\n", groups[g].heading);
         for (uint32_t i = 0; i < commands_count; i++) {
-            bool is_listed = (commands[i]->flags & COMMAND_HIDDEN) == 0;
+            bool is_listed = !command_has(commands[i], COMMAND_HIDDEN);
             if (commands[i]->group == groups[g].group && is_listed) {
                 printf("  %-15s %s\n", commands[i]->name, commands[i]->summary);
             }
@@ -403,7 +407,7 @@ static void print_page_names(void)
 void help_print_names(struct call *)
 {
     for (uint32_t i = 0; i < commands_count; i++) {
-        if ((commands[i]->flags & COMMAND_HIDDEN) == 0) {
+        if (!command_has(commands[i], COMMAND_HIDDEN)) {
             puts(commands[i]->name);
         }
     }
@@ -558,7 +562,7 @@ static int run_help(struct call *call)
     } else if (strcmp(topic, "pytest-library") == 0) {
         print_library_path(call, "raftctl_pytest.py");
     } else if (command != nullptr &&
-               ((command->flags & COMMAND_HIDDEN) == 0 || strchr(topic, ' ') != nullptr)) {
+               (!command_has(command, COMMAND_HIDDEN) || strchr(topic, ' ') != nullptr)) {
         print_command(command, wants_all);
     } else if (is_system_name(topic)) {
         print_system(topic);

@@ -69,6 +69,8 @@ const struct command command_check = {
                "  RAFTCTL_HISTORY=history raftctl put colour blue\n"
                "  raftctl check --history history",
     .options = check_options,
+    .flags = COMMAND_JUDGES,
+    .ignores = {.name = "cluster", .with = "history"},
     .check = check_paths,
     .run = run_check,
 };

@@ -41,6 +41,7 @@ const struct command command_events = {
                "  raftctl events --since 10  # start at seq 10\n"
                "  raftctl events --since 5m  # the last five minutes",
     .options = events_options,
+    .ignores = {.name = "follow", .with = "previous"},
     .check = check_events,
     .run = run_events,
 };

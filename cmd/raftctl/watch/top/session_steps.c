@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "command/command.h"
+#include "run_commands.h"
 
 /* In a script \ and $ are special except in single quotes, and # begins a comment. */
 static bool needs_escape(char character, char quote)

@@ -13,6 +13,8 @@
 #include <cmocka.h>
 
 #include "command/command.h"
+#include "judge_commands.h"
+#include "shell_commands.h"
 #include "unit/output_fixture.h"
 
 static void every_row_is_complete(void **state)
@@ -69,7 +71,7 @@ static void scripts_find_every_published_command(void **state)
         "campaign", "put",  "get",   "del",     "cas",       "completion", "version", "help"};
     for (size_t i = 0; i < sizeof published / sizeof published[0]; i++) {
         const struct command *command = command_find(published[i]);
-        if (command == nullptr || (command->flags & COMMAND_HIDDEN) != 0) {
+        if (command == nullptr || command_has(command, COMMAND_HIDDEN)) {
             fail_msg("the command %s does not exist", published[i]);
         }
     }

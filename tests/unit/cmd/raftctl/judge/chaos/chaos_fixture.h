@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "chaos/run.h"
 #include "chaos/setup.h"
+#include "judge_commands.h"
 #include "unit/output_fixture.h"
 
 enum { LOOK_MS = 100, TIMEOUT_MS = 500, NODES = 5 };

@@ -6,6 +6,7 @@
 #include "chaos/report.h"
 #include "chaos/run.h"
 #include "guest/server/server.h"
+#include "judge_commands.h"
 #include "shm/cause.h"
 #include "unit/output_fixture.h"
 #include "unit/view_fixture.h"

@@ -12,6 +12,7 @@
 #include "chaos/final/catch_up.h"
 #include "chaos/final/liveness.h"
 #include "chaos/planned/table.h"
+#include "judge_commands.h"
 #include "unit/cmd/raftctl/judge/chaos/chaos_fixture.h"
 
 static struct chaos_clients clients;

@@ -13,6 +13,7 @@
 #include "failover/comparison.h"
 #include "failover/election.h"
 #include "failover/repeater.h"
+#include "judge_commands.h"
 
 static void change_role(struct failover_election *election, uint64_t seq, raft_id node,
                         enum raft_role role)

@@ -15,6 +15,7 @@
 #include "base/duration.h"
 #include "inject/disk_faults.h"
 #include "inject/fault_make.h"
+#include "run_commands.h"
 #include "story/story.h"
 #include "story/view.h"
 

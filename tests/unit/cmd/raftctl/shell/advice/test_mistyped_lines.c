@@ -471,7 +471,7 @@ static void every_command_has_a_check_and_a_line(void **state)
                 strncmp(lines[k], commands[i]->name, bytes) == 0 && !isalpha(lines[k][bytes]);
         }
 
-        if ((commands[i]->flags & COMMAND_HIDDEN) == 0 &&
+        if (!command_has(commands[i], COMMAND_HIDDEN) &&
             (!has_line || commands[i]->check == nullptr)) {
             fail_msg("%s lacks a check or a line", commands[i]->name);
         }
