@@ -84,3 +84,17 @@ struct raft_config nodes_list_members(void)
     }
     return config;
 }
+
+bool nodes_are_all_up(void)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    struct raft_shm_service service;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        if (!raft_shm_service_read(adapter.shm, spec->nodes[i].slot, &service) ||
+            service.process != RAFT_SHM_PROCESS_UP) {
+            return false;
+        }
+    }
+
+    return true;
+}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Runs the recipe in real time. probe/poller.h makes the decisions about probes. This file follows
- * log files, checks that the right server answers, and publishes the details as a "note" in the
- * status table. Read probes.h first.
+ * log files, checks that the right server answers, and tells the observers what has changed. Read
+ * probes.h first.
  */
 #include "probes.h"
 
@@ -16,15 +16,12 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "notes/checked.h"
 #include "notes/verdict.h"
 #include "probe/marker.h"
 #include "raft/config.h"
 #include "raft/known.h"
 #include "shm/cause.h"
-#include "traffic.h"
 #include "traffic_note.h"
-#include "wire.h"
 
 enum { WIRE_MS = 1000 };    /* the pause of a probe while messages show the state */
 enum { AGAIN_MS = 10 };     /* after an early answer */
@@ -32,51 +29,26 @@ enum { START_MS = 10000 };  /* a server may take so long until its first answer 
 enum { QUOTE_BYTES = 508 }; /* of the response that shows a leader */
 enum { NOTE_MS = RAFT_PROBE_SETUP_MS, LINE_BYTES = RAFT_PROBE_LINE_BYTES, READ_BYTES = 1 << 16 };
 
-static_assert((int)RAFT_RECIPE_STEPS_MAX <= (int)RAFT_NOTE_PROBES_MAX &&
-                  (int)RAFT_RECIPE_OK <= (int)RAFT_NOTE_RULES_MAX,
-              "the note has room for each probe and each of its rules");
-
 /* What only real time needs for a probe. */
 struct probe_input {
-    uint32_t awaited_answers;        /* of the cluster probe, before this one is asked again */
-    char cause[RAFT_SHM_CAUSE_TEXT]; /* the trouble in the last answer; "" = none */
-    ino_t inode;                     /* of a file */
-    off_t offset;                    /* up to which it was read */
-    size_t line_bytes;               /* in `line`; a line that fills it is skipped */
+    uint32_t awaited_answers; /* of the cluster probe, before this one is asked again */
+    ino_t inode;              /* of a file */
+    off_t offset;             /* up to which it was read */
+    size_t line_bytes;        /* in `line`; a line that fills it is skipped */
     char line[LINE_BYTES];
 };
 
-struct probes probes;
+struct probes probes = {.poller = {.caller = &probes.caller, .reading = &probes.reading}};
 static struct raft_probe_reading *const reading = &probes.reading;
-static struct raft_probe_poller poller = {.caller = &probes.caller, .reading = &probes.reading};
-static struct raft_probe_run *const runs = poller.runs;
+static struct raft_probe_poller *const poller = &probes.poller;
+static struct raft_probe_run *const runs = probes.poller.runs;
 static struct probe_input inputs[RAFT_RECIPE_STEPS_MAX];
 static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
-static struct raft_note_ports unanswered;
-static char ailment[RAFT_SHM_CAUSE_TEXT];     /* what the rule `unhealthy` finds; "" = nothing */
-static char version[RAFT_NOTE_VERSION_BYTES]; /* as published; "" = unknown */
-static raft_time led_until; /* of the last answer with a role, if the node led then; else 0 */
-static uint64_t claimed_ms; /* when a node of an application last became a leader */
-static bool has_noted_setup;
-static bool has_noted_after_start; /* the note says that its steps have succeeded */
 
 static void warn(const struct raft_probe_caller *, const char *text)
 {
     adapter_tell(&adapter.common, 0, text);
-}
-
-static bool are_all_up(const struct raft_spec *spec)
-{
-    struct raft_shm_service service;
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        if (!raft_shm_service_read(adapter.shm, spec->nodes[i].slot, &service) ||
-            service.process != RAFT_SHM_PROCESS_UP) {
-            return false;
-        }
-    }
-
-    return true;
 }
 
 static bool reads_output(uint32_t index)
@@ -92,7 +64,7 @@ void probes_status(struct raft_node_status *status)
     raft_probe_conclude(reading, status);
     status->unknown |= RAFT_SHM_POLLED;
     members_status(status);
-    raft_probe_hide_unprepared(&poller, status);
+    raft_probe_hide_unprepared(poller, status);
 
     /* A server that was restored alone logs its election before it shows its cluster. */
     if (status->core.role == RAFT_ROLE_LEADER && split_awaits_comparison() &&
@@ -134,8 +106,8 @@ void probes_add_applied(struct raft_node_status *status)
 
 void probes_hide_unprepared(struct raft_node_status *status)
 {
-    if (!probes.is_set_up && poller.caller != nullptr) {
-        raft_probe_hide_unprepared(&poller, status);
+    if (!probes.is_set_up) {
+        raft_probe_hide_unprepared(poller, status);
     }
 }
 
@@ -149,12 +121,12 @@ static void tell_applied(void)
     split_hide_state(&now);
 
     bool shows_role_anew = probes.recipe.setup.count > 0 && probes.is_set_up != was_set_up;
-    if (now.applied == poller.told.applied && now.unknown == poller.told.unknown &&
-        raft_config_equals(&now.core.config, &poller.told.core.config) && !shows_role_anew) {
+    if (now.applied == poller->told.applied && now.unknown == poller->told.unknown &&
+        raft_config_equals(&now.core.config, &poller->told.core.config) && !shows_role_anew) {
         return;
     }
     was_set_up = probes.is_set_up;
-    poller.told = now;
+    poller->told = now;
 
     raft_node_status(&adapter.common.base, &now);
     for (struct raft_node_observer *o = adapter.common.base.observers; o != nullptr; o = o->next) {
@@ -168,25 +140,8 @@ static void tell_applied(void)
 static void note_leadership(raft_term term)
 {
     struct raft_note_evidence evidence = {.term = term};
-    raft_probe_quote_role(&poller, evidence.line, QUOTE_BYTES);
+    raft_probe_quote_role(poller, evidence.line, QUOTE_BYTES);
     raft_note_evidence_write(adapter.shm, term * RAFT_NODES_MAX + adapter.slot, &evidence);
-}
-
-/* Of several leaders of an application, the view takes the newest. A probe that fails does not end
- * a claim, or a former leader would become the newest one with its next answer. */
-static void note_claim(const struct raft_node_status *now)
-{
-    static bool is_claiming;
-    if (raft_spec_has_votes(reading->spec) || (now->unknown & RAFT_KNOWN_ROLE) != 0) {
-        return;
-    }
-
-    bool leads = now->core.role == RAFT_ROLE_LEADER;
-    if (leads && !is_claiming) {
-        claimed_ms = raft_clock_ms();
-        probes_write_note();
-    }
-    is_claiming = leads;
 }
 
 static void tell_observers(void)
@@ -201,7 +156,7 @@ static void tell_observers(void)
         return;
     }
 
-    if (raft_probe_take_new_group(&poller)) {
+    if (raft_probe_take_new_group(poller)) {
         server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_ANEW},
                            "it has created a new Raft group, so the checks begin anew");
     }
@@ -212,240 +167,18 @@ static void tell_observers(void)
         watch_terms(&now, runs[probes_find_role()].read_ms);
     }
 
-    note_claim(&now);
+    note_take_role(&now);
 
-    bool is_new = now.core.role != poller.told.core.role || now.core.term != poller.told.core.term;
+    bool is_new =
+        now.core.role != poller->told.core.role || now.core.term != poller->told.core.term;
     if (is_new && now.core.role == RAFT_ROLE_LEADER && !probes.has_wire_facts) {
         note_leadership(now.core.term);
         stale_tell_predecessors();
     }
 
     /* While messages give the state, the observers learn it from them (wire.c). */
-    (void)raft_probe_report(&poller, &now,
+    (void)raft_probe_report(poller, &now,
                             probes.has_wire_facts ? nullptr : adapter.common.base.observers);
-}
-
-/* Writes what was seen of the first probe that has failed or lacks a field for the role. */
-static void describe_trouble(char text[RAFT_SHM_CAUSE_TEXT])
-{
-    static const enum raft_recipe_rule needed[] = {RAFT_RECIPE_ROLE, RAFT_RECIPE_SELF,
-                                                   RAFT_RECIPE_LEADER};
-    char said[100];
-    for (uint32_t i = 0; i < probes.recipe.probes_count && text[0] == 0; i++) {
-        const struct raft_probe_source *source = &reading->sources[i];
-        const struct raft_probe_run *run = &runs[i];
-        const char *seen = source->has_failed ? run->failure : run->answer;
-        raft_text_escape((struct raft_span){seen, strcspn(seen, "\n")}, said, sizeof said);
-
-        if (source->has_failed) {
-            (void)snprintf(text, RAFT_SHM_CAUSE_TEXT, "its last probe failed: %s", said);
-        } else if (source->is_error && run->status != 0) {
-            (void)snprintf(text, RAFT_SHM_CAUSE_TEXT, "its probe got HTTP %ld: %s", run->status,
-                           said);
-        } else if (source->is_error && probes.recipe.probes[i].source == RAFT_RECIPE_GRPC) {
-            (void)snprintf(text, RAFT_SHM_CAUSE_TEXT, "its probe got %s", said);
-        } else if (source->is_error) {
-            (void)snprintf(text, RAFT_SHM_CAUSE_TEXT, "its probe command exited with an error: %s",
-                           said);
-        }
-
-        for (size_t k = 0; k < sizeof needed / sizeof needed[0] && run->read_ms != 0; k++) {
-            if (text[0] == 0 && raft_probe_find(reading, needed[k]) == i &&
-                (source->had >> needed[k] & 1) == 0) {
-                (void)snprintf(text, RAFT_SHM_CAUSE_TEXT,
-                               "the %s rule of the recipe does not match its response",
-                               raft_recipe_rule_name(needed[k]));
-            }
-        }
-    }
-}
-
-static void add_probe(struct raft_note_probed *note, uint32_t index)
-{
-    const struct raft_probe_source *source = &reading->sources[index];
-    const struct raft_probe_run *run = &runs[index];
-    struct raft_note_probe *probe = &note->probes[index];
-    int answer_bytes = (int)(sizeof run->answer / probes.recipe.probes_count);
-
-    probe->line = probes.recipe.probes[index].line;
-    probe->http_status = (uint32_t)run->status;
-    probe->has_failed = source->has_failed;
-    raft_text_format(probe->failure, sizeof probe->failure, "%s", run->failure);
-    raft_text_format(probe->answer, sizeof probe->answer, "%.*s", answer_bytes, run->answer);
-
-    for (enum raft_recipe_rule rule = 0; rule <= RAFT_RECIPE_SELF; rule++) {
-        if (source->rules.fields[rule] != nullptr) {
-            struct raft_note_value *value = &probe->values[probe->values_count++];
-            value->is_found = (source->has >> rule & 1) != 0;
-            raft_text_format(value->rule, sizeof value->rule, "%s", raft_recipe_rule_name(rule));
-            raft_text_format(value->text, sizeof value->text, "%s", source->values[rule]);
-        }
-    }
-
-    if ((source->has >> RAFT_RECIPE_SELF & 1) != 0) {
-        note->has_self = true;
-        raft_text_format(note->self, sizeof note->self, "%s", source->values[RAFT_RECIPE_SELF]);
-    }
-}
-
-/* Tells the node that runs `setup` whether this one leads. */
-static void add_hidden_role(struct raft_note_probed *note)
-{
-    struct raft_node_status status = {.unknown = RAFT_KNOWN_ALL};
-    if (probes.recipe.reads_traffic) {
-        traffic_status(&status);
-    } else {
-        raft_probe_conclude(reading, &status);
-    }
-
-    note->leads = status.core.role == RAFT_ROLE_LEADER && (status.unknown & RAFT_KNOWN_ROLE) == 0;
-    note->term = status.core.term;
-}
-
-/* A deposed leader may not know it yet, so the highest term counts. */
-static raft_id find_hidden_leader(const struct raft_probe_caller *caller)
-{
-    const struct raft_spec *spec = caller->words.spec;
-    raft_id leader = 0;
-    raft_term term = 0;
-
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        struct raft_note_probed note;
-        (void)raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &note); /* Else all zeros. */
-        if (note.leads && (leader == 0 || note.term > term)) {
-            leader = spec->nodes[i].id;
-            term = note.term;
-        }
-    }
-
-    return leader;
-}
-
-static bool awaits_after_start(void)
-{
-    const struct raft_probe_sequence *steps = &probes.caller.after_start;
-    return !raft_spec_is_connected(reading->spec) && steps->done < steps->steps->count;
-}
-
-static void add_after_start(struct raft_note_probed *note)
-{
-    const struct raft_probe_sequence *steps = &probes.caller.after_start;
-    struct raft_shm_service service;
-    if (raft_shm_service_read(adapter.shm, adapter.slot, &service)) {
-        note->process = raft_note_probed_process(service.incarnation);
-    }
-
-    has_noted_after_start = !awaits_after_start();
-    if (awaits_after_start()) {
-        raft_text_format(note->unfinished, sizeof note->unfinished,
-                         "after_start step %u is unfinished: %s", steps->done + 1,
-                         steps->failure[0] != 0 ? steps->failure : "no response yet");
-    }
-}
-
-static bool is_role_overdue(void)
-{
-    uint32_t index = probes_find_role();
-    return reading->sources[index].has_failed ||
-           (runs[index].is_asking && raft_clock_ms() >= runs[index].began_ms + RAFT_PROBE_CALM_MS);
-}
-
-void probes_write_note(void)
-{
-    struct raft_note_probed note = {.probes_count = probes.recipe.probes_count,
-                                    .is_set_up = probes.is_set_up,
-                                    .may_repeat_terms = raft_recipe_has_new_group(&probes.recipe)};
-    uint64_t read_ms = raft_clock_ms(); /* becomes the time of the oldest reading */
-
-    identity_add_to_note(&note);
-    members_add_to_note(&note);
-    add_after_start(&note);
-
-    for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-        bool is_request = probes.recipe.probes[i].source != RAFT_RECIPE_FILE;
-        if (is_request && runs[i].read_ms < read_ms) {
-            read_ms = runs[i].read_ms;
-        }
-        if (note.cause[0] == 0) {
-            memcpy(note.cause, inputs[i].cause, sizeof note.cause);
-        }
-
-        add_probe(&note, i);
-    }
-
-    has_noted_setup = probes.is_set_up;
-    note.unanswered = unanswered;
-    note.led_until = is_role_overdue() ? led_until : 0;
-
-    /* Until `setup` has succeeded the role is unknown, whatever the probes read. */
-    if (!probes.is_set_up) {
-        raft_probe_describe_setup(&probes.caller, are_all_up(reading->spec), note.cause,
-                                  sizeof note.cause);
-        add_hidden_role(&note);
-    }
-
-    const char *other_leader = raft_probe_other_leader(reading);
-    raft_text_format(note.other_leader, sizeof note.other_leader, "%s",
-                     other_leader != nullptr ? other_leader : "");
-    note.read_ms = probes.recipe.probes_count > 0 ? (int64_t)read_ms : INT64_MAX;
-    watch_leaders(&note);
-    if (claimed_ms != 0) {
-        note.from_ms = claimed_ms;
-    }
-
-    describe_trouble(note.trouble);
-    memcpy(note.ailment, ailment, sizeof ailment);
-    memcpy(note.version, version, sizeof version);
-
-    raft_note_probed_write(adapter.shm, adapter.slot, &note);
-    (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
-}
-
-void probes_note_unanswered(uint16_t port)
-{
-    for (uint32_t i = 0; i < unanswered.count; i++) {
-        if (unanswered.list[i] == port) {
-            return;
-        }
-    }
-
-    if (unanswered.count < RAFT_NOTE_PORTS_MAX && probes.asker != nullptr) {
-        unanswered.list[unanswered.count++] = port;
-        probes_write_note();
-    }
-}
-
-/* Learns from all notes how each node names itself (`self`), to which cluster it belongs, and
- * whether `setup` has succeeded. */
-static void read_notes(void)
-{
-    const struct raft_spec *spec = reading->spec;
-    uint32_t self_probe = raft_probe_find(reading, RAFT_RECIPE_SELF);
-    bool has_self = self_probe != RAFT_RECIPE_STEPS_MAX;
-    bool is_needed = has_self || !probes.is_set_up || split_is_possible();
-
-    for (uint32_t i = 0; i < spec->nodes_count && is_needed; i++) {
-        struct raft_note_probed note;
-        (void)raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &note);
-
-        /* This node writes its own note afterwards, so that note may still lack the name. */
-        if (has_self && spec->nodes[i].id == reading->id) {
-            add_probe(&note, self_probe);
-        }
-
-        if (note.has_self) {
-            (void)snprintf(reading->selves[i], sizeof reading->selves[i], "%.*s",
-                           (int)sizeof reading->selves[i] - 1, note.self);
-        }
-        probes.is_set_up |= note.is_set_up;
-        split_take_note(spec->nodes[i].slot, &note);
-    }
-
-    split_compare();
-
-    if (probes.is_set_up && probes.recipe.setup.count > 0) {
-        (void)raft_probe_mark_setup(adapter.common.folder, true); /* The next call tries again. */
-    }
 }
 
 /* -- files ------------------------------------------------------------------------------------- */
@@ -457,7 +190,7 @@ static void read_lines(uint32_t index, struct raft_span piece)
         if (*at != '\n' && *at != '\r' && input->line_bytes < LINE_BYTES) {
             input->line[input->line_bytes++] = *at;
         } else if (*at == '\n') {
-            if (raft_probe_take_line(&poller, index,
+            if (raft_probe_take_line(poller, index,
                                      (struct raft_span){input->line, input->line_bytes})) {
                 tell_observers();
             }
@@ -520,77 +253,6 @@ static void follow_file(uint32_t index, bool is_first)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* Sets input->cause: why an answer is useless, or the trouble that a raftnode reports. */
-static void update_cause(struct probe_input *input, const struct raft_probe_answer *answer,
-                         const char *why_wrong)
-{
-    bool is_from_raftnode = probes.recipe.has_rest && answer->failure == nullptr;
-    const struct raft_json *json = is_from_raftnode ? answer->text.json : nullptr;
-    bool is_denied = answer->text.status == 401 || answer->text.status == 403;
-    const char *text =
-        is_denied ? "its probe was denied access (HTTP 401 or 403); check http_token or headers"
-                  : why_wrong;
-
-    if (text == nullptr) {
-        text = raft_json_string(json, "cause", members_cause(json != nullptr));
-    }
-    char cause[sizeof input->cause];
-
-    probes.lacks_vote = raft_json_bool(json, "lacks_vote", false);
-    (void)snprintf(probes.founding, sizeof probes.founding, "%s",
-                   raft_json_string(json, "founding", ""));
-
-    raft_text_escape((struct raft_span){text, strlen(text)}, cause, sizeof cause);
-    if (strcmp(cause, input->cause) != 0) {
-        bool is_told = false; /* for another probe */
-        for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-            is_told |= strcmp(cause, inputs[i].cause) == 0;
-        }
-
-        if (why_wrong != nullptr && !is_told) {
-            adapter_tell(&adapter.common, 0, why_wrong);
-        }
-
-        memcpy(input->cause, cause, sizeof cause);
-        probes_write_note();
-    }
-}
-
-/* Publishes each change of the server's own view of its health. */
-static void update_ailment(void)
-{
-    const char *reason = raft_probe_read_ailment(reading);
-    char text[sizeof ailment] = "";
-    struct raft_shm_event event = {.data.change = RAFT_SHM_CHANGE_AILING};
-    if (reason != nullptr) {
-        raft_text_escape((struct raft_span){reason, strlen(reason)}, event.data.detail,
-                         sizeof event.data.detail);
-        raft_text_format(text, sizeof text, "it reports that it is unhealthy: %s",
-                         event.data.detail);
-    }
-
-    if (strcmp(text, ailment) == 0) {
-        return;
-    }
-
-    memcpy(ailment, text, sizeof ailment);
-    probes_write_note();
-    server_tell_change(event,
-                       reason != nullptr ? text : "it no longer reports that it is unhealthy");
-}
-
-/* Makes the note due if the version has changed. */
-static void update_version(void)
-{
-    const char *shown = raft_probe_read_version(reading);
-    char text[sizeof version] = "";
-    raft_text_escape((struct raft_span){shown, strlen(shown)}, text, sizeof text);
-    if (strcmp(text, version) != 0) {
-        memcpy(version, text, sizeof version);
-        noted_ms = 0;
-    }
-}
-
 /* After an early answer (probes.h), makes its probe wait for the answer to a new request of the
  * cluster probe; an open one does not count. Counts these answers, and makes that probe due. */
 static void wait_for_confirmation(uint32_t answered, bool is_early)
@@ -639,15 +301,14 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     if (index == probes_find_role() && answer->failure == nullptr) {
         struct raft_node_status status = {};
         probes_status(&status);
-        led_until = status.core.role == RAFT_ROLE_LEADER ? raft_shm_now(adapter.shm) : 0;
+        probes.led_until = status.core.role == RAFT_ROLE_LEADER ? raft_shm_now(adapter.shm) : 0;
     }
 
     if (index == probes_find_role() && !raft_spec_has_votes(reading->spec)) {
-        claims_take_answer(answer->failure == nullptr && led_until != 0, run->began_ms);
+        claims_take_answer(answer->failure == nullptr && probes.led_until != 0, run->began_ms);
     }
 
-    update_cause(&inputs[index], answer, why_wrong);
-    update_ailment();
+    note_take_answer(index, answer, why_wrong);
     replicas_compare();
 
     /* A new failure and a rare answer are published at once, and so is one that clients await. */
@@ -672,9 +333,9 @@ void probes_ask_again(void)
 static void review_leadership(void)
 {
     if (raft_spec_has_votes(reading->spec)) {
-        stale_check(&poller.told);
+        stale_check(&poller->told);
     } else if (probes.recipe.probes[probes_find_role()].source == RAFT_RECIPE_FILE) {
-        claims_take_log(poller.has_told_role && poller.told.core.role == RAFT_ROLE_LEADER);
+        claims_take_log(poller->has_told_role && poller->told.core.role == RAFT_ROLE_LEADER);
     }
 }
 
@@ -693,38 +354,26 @@ void probes_poll(void)
         if (now >= run->due_ms && step->source == RAFT_RECIPE_FILE) {
             follow_file(i, false);
         } else {
-            raft_probe_repeat(&poller, i, now, on_answer);
+            raft_probe_repeat(poller, i, now, on_answer);
         }
 
         raft_probe_wake(probes.asker, (uint32_t)(run->due_ms - now));
     }
 
-    update_version();
-
-    /* `wait healthy` waits for this news. */
-    if (!has_noted_after_start && !awaits_after_start()) {
-        noted_ms = 0;
-    }
-
-    /* The other nodes wait for this news, and without a probe nothing wakes this one again. */
-    if (probes.is_set_up && !has_noted_setup) {
-        noted_ms = 0;
-    }
-
     uint64_t interval_ms =
-        probes.has_wire_facts && poller.told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
-    if (now >= noted_ms + interval_ms) {
+        probes.has_wire_facts && poller->told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
+    if (note_has_news() || now >= noted_ms + interval_ms) {
         noted_ms = now;
         nodes_refresh();
-        read_notes();
+        note_read_all();
         probes_write_note();
-        raft_probe_run_setup(&probes.caller, are_all_up(reading->spec), now);
+        raft_probe_run_setup(&probes.caller, nodes_are_all_up(), now);
         members_ask();
         review_leadership();
     }
 
     if (probes.recipe.probes_count > 0 || !raft_probe_is_prepared(&probes.caller) ||
-        !has_noted_setup) {
+        !probes.has_noted_setup) {
         raft_probe_wake(probes.asker, (uint32_t)(noted_ms + interval_ms - now));
     }
 
@@ -732,56 +381,6 @@ void probes_poll(void)
 }
 
 /* -- start and end ----------------------------------------------------------------------------- */
-
-void probes_add_unchecked(struct raft_note_checked *note)
-{
-    const char *reasons[RAFT_LIVE_COUNT] = {nullptr};
-    for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
-        if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE &&
-            (i == raft_probe_find(reading, RAFT_RECIPE_TERM) ||
-             i == raft_probe_find(reading, RAFT_RECIPE_COMMIT))) {
-            reasons[RAFT_LIVE_MONOTONE] =
-                "the recipe reads the term or the commit index from a log";
-        }
-    }
-
-    if (raft_recipe_has_new_group(&probes.recipe) && reasons[RAFT_LIVE_MONOTONE] == nullptr) {
-        reasons[RAFT_LIVE_MONOTONE] = "the server may create its Raft group again";
-    }
-
-    if (raft_probe_has_loose_terms(reading)) {
-        reasons[RAFT_LIVE_ELECTION] =
-            "the recipe does not read roles, so a leader's term may be outdated";
-    }
-
-    if (raft_spec_is_connected(reading->spec)) {
-        reasons[RAFT_LIVE_MONOTONE] = "a remote node may restart without being noticed";
-    }
-
-    reasons[RAFT_LIVE_STATE_MACHINE] =
-        replicas_explain_limit("a probe does not show which entries a node has applied");
-
-    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        const char *why =
-            reasons[check] != nullptr ? reasons[check] : wire_explain_unchecked(check);
-        raft_text_format(note->unchecked[check], sizeof note->unchecked[check], "%s",
-                         why != nullptr ? why : "");
-    }
-}
-
-void probes_note_unchecked(void)
-{
-    /* The record of the traffic shares this note. */
-    if (probes.recipe.taps_traffic) {
-        traffic_note_write();
-        return;
-    }
-
-    struct raft_note_checked note = {.has_compared = replicas_has_compared()};
-    probes_add_unchecked(&note);
-    (void)raft_note_checked_write(adapter.shm, adapter.slot, &note,
-                                  nullptr); /* It only adds reasons. */
-}
 
 enum raft_error probes_open(struct parts *parts)
 {
@@ -795,7 +394,7 @@ enum raft_error probes_open(struct parts *parts)
         .is_set_up = &probes.is_set_up,
         .reading = reading,
         .leads = clients_is_leader,
-        .find_leader = find_hidden_leader,
+        .find_leader = note_find_hidden_leader,
         .warn = warn};
 
     enum raft_error error = raft_recipe_read(&parts->spec, "the recipe", &probes.recipe,
@@ -836,7 +435,7 @@ enum raft_error probes_open(struct parts *parts)
     (void)mkdir(adapter.common.folder, 0700); /* for commands; it may be there */
 
     if (probes.recipe.reads_traffic) {
-        poller.told.unknown = RAFT_KNOWN_ALL;
+        poller->told.unknown = RAFT_KNOWN_ALL;
     } else if (probes.recipe.taps_traffic) {
         traffic_note_open();
     } else {

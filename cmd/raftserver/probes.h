@@ -26,13 +26,16 @@ struct probes {
     struct raft_recipe recipe;
     struct raft_probe_reading reading;
     struct raft_probe_caller caller;
+    struct raft_probe_poller poller;
     struct raft_probe *asker;
+    raft_time led_until;       /* of the last answer with a role, if the node led then; else 0 */
     struct raft_json *members; /* the list of GET /members; nullptr = none */
     bool has_one_port;         /* one of them has the same port number for Raft and HTTP */
     bool lacks_vote;           /* as GET /status of a raftnode says */
     char founding[24];         /* its founding id, from the same answer; "" = none */
     bool has_wire_facts;       /* the state comes from messages (wire.h), not from the probes */
-    bool is_set_up; /* `setup` has succeeded at some node. Until then the role is unknown. */
+    bool is_set_up;       /* `setup` has succeeded at some node. Until then the role is unknown. */
+    bool has_noted_setup; /* the note says so */
 };
 extern struct probes probes;
 
@@ -60,18 +63,31 @@ static inline uint32_t probes_find_role(void)
 /* Returns when the request began that gave the present value of a rule, as raft_clock_ms(). */
 uint64_t probes_find_read_time(enum raft_recipe_rule rule);
 
+/* Adds the applied index to a status that comes from the traffic. */
+void probes_add_applied(struct raft_node_status *status);
+/* Hides the role and the leader until `setup` has succeeded. */
+void probes_hide_unprepared(struct raft_node_status *status);
+
+/* -- note.c ------------------------------------------------------------------------------------ */
+
 /* Publishes what the probes have read. */
 void probes_write_note(void);
 /* Tells the safety checks what they cannot compare, although the fields may be known. */
 void probes_note_unchecked(void);
 /* Adds the reasons for that to a note, if the probes supply the state of Raft. */
 void probes_add_unchecked(struct raft_note_checked *note);
-/* Adds the applied index to a status that comes from the traffic. */
-void probes_add_applied(struct raft_node_status *status);
 /* Takes a local port that the server has dialled while no node had it. */
 void probes_note_unanswered(uint16_t port);
-/* Hides the role and the leader until `setup` has succeeded. */
-void probes_hide_unprepared(struct raft_node_status *status);
+/* Takes each answer of a probe. why_wrong: see identity_check(). */
+void note_take_answer(uint32_t index, const struct raft_probe_answer *answer,
+                      const char *why_wrong);
+/* Call it before the observers learn of this state. */
+void note_take_role(const struct raft_node_status *now);
+/* Returns whether the note must be written before its interval is over. */
+bool note_has_news(void);
+void note_read_all(void);
+/* Returns the leader while the roles are hidden, because `setup` has not succeeded; 0 = none. */
+raft_id note_find_hidden_leader(const struct raft_probe_caller *caller);
 
 /* -- replicas.c -------------------------------------------------------------------------------- */
 
@@ -133,6 +149,7 @@ void nodes_open(const struct node_options *options, struct parts *parts);
 void nodes_refresh(void);
 /* Returns the voters and learners of cluster.json. */
 struct raft_config nodes_list_members(void);
+bool nodes_are_all_up(void);
 
 /* -- split.c: for a server that runs here ------------------------------------------------------ */
 
