@@ -68,7 +68,7 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
 /* Asks the kernel whether the process is stopped (paused). */
 void raft_child_poll(struct raft_supervisor *supervisor, struct raft_child *child);
 
-/* Handles the deadline of its start, stop or backoff, if that has passed. */
+/* Handles the deadline of its start, stop, backoff or pause, if that has passed. */
 void raft_child_deadline(struct raft_supervisor *supervisor, struct raft_child *child,
                          uint64_t now);
 

@@ -339,6 +339,7 @@ static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
     uint64_t earliest = polls_adopted ? now + ADOPTED_MS : UINT64_MAX;
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         lower_to_deadline(&earliest, supervisor->children[i].deadline);
+        lower_to_deadline(&earliest, supervisor->children[i].pause_check_ms);
     }
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         lower_to_deadline(&earliest, raft_request_next(&supervisor->requests[i], now, has_frozen));

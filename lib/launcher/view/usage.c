@@ -64,6 +64,24 @@ pid_t raft_usage_find_program(const struct raft_view *view, const struct raft_vi
     return keeper != 0 ? find_oldest_child(keeper) : 0;
 }
 
+static void note_sleeper(pid_t pid, const void *context)
+{
+    bool *const *is_found = context;
+    char state = 0;
+    uint64_t ticks = 0;
+    **is_found |= raft_process_read_state(pid, &state, &ticks) && state == 'S';
+}
+
+bool raft_usage_has_sleeper(pid_t adapter)
+{
+    bool is_found = false;
+    pid_t keeper = find_oldest_child(adapter);
+    if (keeper != 0) {
+        raft_process_visit_below(keeper, note_sleeper, &(bool *){&is_found});
+    }
+    return is_found;
+}
+
 static void add_process(pid_t pid, const void *context)
 {
     const struct sum *sum = context;

@@ -23,4 +23,7 @@ void raft_usage_memory_text(uint64_t memory_bytes, char *text, size_t bytes);
 /* Returns the process of the user's program, below its wrapper; 0 = the node runs none. */
 pid_t raft_usage_find_program(const struct raft_view *view, const struct raft_view_node *node);
 
+/* Returns whether a process of the program below this adapter is in an interruptible sleep. */
+bool raft_usage_has_sleeper(pid_t adapter);
+
 #endif

@@ -19,6 +19,15 @@ is_running() { ! is_stopped "$1"; }
   until_true is_running "$program"
 }
 
+@test "a paused leader whose program is continued alone causes an overlap" {
+  up_app
+  raftctl pause n1
+  set_role n2 leader
+  wait_for leader=n2 overlap=0
+  kill -CONT "$(raftctl status n1 -o program_pid)"
+  wait_for 'up n1' 'overlap>0'
+}
+
 @test "an instance that leads while it stops causes an overlap" {
   up_app
   touch data/default/n1/drains
