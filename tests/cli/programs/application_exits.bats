@@ -74,6 +74,19 @@ END
   assert_line --index 1 --partial pause
 }
 
+@test "without put and get, a pass claims only availability, and names an overlap" {
+  up_app 'election_timeout_ms: 200'
+  "$RAFTCTL_BIN" chaos --faults none --for 10m > chaos.txt 2>&1 3>&- &
+  until_true grep -q seed chaos.txt
+  set_role n2 leader
+  wait_for 'overlap>0'
+  set_role n1 follower
+  wait_for stable
+  kill -TERM $!
+  wait $!
+  grep 'PASSED: only availability was checked.*the data was not tested; two nodes led at once' chaos.txt
+}
+
 @test "situations that do not fit into half of --for are listed as not tried" {
   up_app 'election_timeout_ms: 2000'
   run raftctl chaos --for 1s --json

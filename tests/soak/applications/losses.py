@@ -31,8 +31,10 @@ def read_new_keys(node):
 
 
 def find_patroni(node):
+    """Checks that the manual's way to hang only Patroni names the right process."""
     [pid] = [pid for pid, line, folder, _ in list_processes()
              if folder == f"{HOME}/data/default/{node}" and line.endswith("patroni effective.yml ")]
+    assert pid == int(raftctl(f"status {node} -o program_pid"))
     return pid
 
 

@@ -117,7 +117,8 @@ static struct chaos_check_result judge_responses(const struct chaos *chaos)
         return not_tried;
     }
 
-    /* If no rule of Raft can be checked on a server, its responses are the only evidence. */
+    /* If no rule of Raft can be checked on a server, its responses are the only evidence. An
+     * application that takes no requests is judged by its roles. */
     bool is_only_evidence = chaos_runs_servers(chaos) &&
                             check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED &&
                             (chaos_has_votes(chaos) || chaos->clients != nullptr);

@@ -519,7 +519,9 @@ void chaos_report(struct chaos *chaos)
         report_fact(chaos, not_checked, "not checked:", "recovery", chaos->user_fault);
     }
     if (chaos_is_safety_unknown(chaos)) {
-        raft_json_add_string(not_checked, "safety", "no Raft invariant and no read was checked");
+        raft_json_add_string(not_checked, "safety",
+                             chaos_has_votes(chaos) ? "no Raft invariant and no read was checked"
+                                                    : "no read was checked");
     }
 
     const struct coverage coverage = chaos_record_coverage(chaos);

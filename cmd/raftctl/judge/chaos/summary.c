@@ -54,11 +54,6 @@ static void print_unchecked(const struct chaos *chaos, const struct raft_json *n
 
 bool chaos_is_safety_unknown(const struct chaos *chaos)
 {
-    /* An application without data has only its roles to be judged by. */
-    if (!chaos_has_votes(chaos) && chaos->clients == nullptr) {
-        return false;
-    }
-
     return chaos_runs_servers(chaos) && check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED &&
            (chaos->clients == nullptr || chaos->clients->answers.has_stale_reads) &&
            chaos->acked.kept == 0;
@@ -208,18 +203,24 @@ static bool lacks_requests(const struct chaos *chaos)
     return chaos_runs_servers(chaos) && !chaos_has_data(chaos->recipe) && chaos->acked.kept == 0;
 }
 
-static void print_how_to_test_log(const struct raft_recipe *recipe, const char *indent)
+static const char *name_data(const struct chaos *chaos)
 {
+    return chaos_has_votes(chaos) ? "log" : "data";
+}
+
+static void print_how_to_test_log(const struct chaos *chaos, const char *indent)
+{
+    const struct raft_recipe *recipe = chaos->recipe;
     if (recipe->list.source != RAFT_RECIPE_NONE) {
-        printf("%sto test the log, run chaos without --situations, and long enough for a put to "
+        printf("%sto test the %s, run chaos without --situations, and long enough for a put to "
                "succeed\n",
-               indent);
+               indent, name_data(chaos));
         return;
     }
 
-    printf("%sto test the log, add put and get steps like these to the recipe (raftctl help "
+    printf("%sto test the %s, add put and get steps like these to the recipe (raftctl help "
            "recipes):\n",
-           indent);
+           indent, name_data(chaos));
     if (recipe->put.source == RAFT_RECIPE_NONE) {
         printf("%s  put: {http: 'PUT {port}/kv/{key}', body: '{value}', ok: '200'}\n", indent);
     }
@@ -253,7 +254,10 @@ static void print_limits(const struct chaos *chaos)
     }
 
     if (lacks_requests(chaos)) {
-        printf("; the %s was not tested", chaos_has_votes(chaos) ? "log" : "data");
+        printf("; the %s was not tested", name_data(chaos));
+    }
+    if (chaos->overlap.least > 0) {
+        printf("; two nodes led at once");
     }
 
     uint32_t left = chaos_rows_count(chaos, CHAOS_NOT_TRIED);
@@ -318,7 +322,7 @@ static void print_passed(const struct chaos *chaos)
         print_how_to_judge_safety(chaos->call->view);
     }
     if (lacks_requests(chaos)) {
-        print_how_to_test_log(chaos->recipe, "  ");
+        print_how_to_test_log(chaos, "  ");
     }
 }
 
@@ -363,7 +367,7 @@ static void print_count_of_rows(const struct chaos *chaos, const char *word,
         printf("; restarts were not tried");
     }
     if (result == CHAOS_OK && lacks_requests(chaos)) {
-        printf("; the %s was not tested", chaos_has_votes(chaos) ? "log" : "data");
+        printf("; the %s was not tested", name_data(chaos));
     }
     printf("\n");
 }
@@ -485,7 +489,7 @@ void chaos_print_verdict_of_situations(const struct chaos *chaos)
     } else if (code == EXIT_DONE) {
         /* The verdict is the last line. */
         if (lacks_requests(chaos)) {
-            print_how_to_test_log(chaos->recipe, "");
+            print_how_to_test_log(chaos, "");
         }
         print_count_of_rows(chaos, "PASSED", CHAOS_OK);
     }
