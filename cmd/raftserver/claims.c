@@ -13,9 +13,11 @@
 #include "view/view.h"
 
 enum { PAUSE_SHARE = 8, PAUSE_MS_MAX = 5000 }; /* The pause is this share of the time so far. */
+enum { SILENCE_MS = 1000 }; /* without an answer for so long, the node may have been paused */
 
 static struct {
     uint64_t rival_ms;  /* since when each answer has found a rival; 0 = the last one has not */
+    uint64_t taken_ms;  /* when the last answer came */
     uint64_t told_ms;   /* when the last event was written */
     uint64_t untold_ms; /* when the request began whose answer still lacks its event; 0 = none */
 } claim;
@@ -51,9 +53,11 @@ void claims_take_answer(bool leads, uint64_t asked_ms)
     uint64_t now = raft_clock_ms();
     bool is_rivalled = leads && has_rival();
 
-    if (is_rivalled && claim.rival_ms == 0) {
+    /* A pause ends an overlap, so the next one needs frequent events again. */
+    if (is_rivalled && (claim.rival_ms == 0 || now > claim.taken_ms + SILENCE_MS)) {
         claim.rival_ms = now;
     }
+    claim.taken_ms = now;
 
     if (leads && claim.rival_ms != 0) {
         claim.untold_ms = asked_ms;

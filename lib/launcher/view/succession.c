@@ -266,8 +266,10 @@ static enum raft_failover_cause find_act(const struct raft_succession *successio
     if (event->type == RAFT_SHM_EVENT_FAULT || event->data.change == RAFT_SHM_CHANGE_EXTENDED) {
         return RAFT_FAILOVER_CUT_OFF;
     }
-    if (is_process || event->type == RAFT_SHM_EVENT_FREEZE ||
-        is_trace(event, RAFT_TRACE_CONFIG_ADOPTED)) {
+
+    bool may_change_voters = is_process || event->type == RAFT_SHM_EVENT_FREEZE ||
+                             is_trace(event, RAFT_TRACE_CONFIG_ADOPTED);
+    if (may_change_voters && !step->reading->lacks_votes) {
         return RAFT_FAILOVER_NO_QUORUM;
     }
 
@@ -341,8 +343,15 @@ static void prove_interruption(struct raft_succession *succession, const struct 
 
     succession->interruption.proved = step->now;
 
+    /* A leader that lacks a needed cluster may give up its role by exiting, which is no act. */
+    const struct raft_shm_event *event = step->event;
+    bool has_exited =
+        event->data.down == RAFT_SHM_DOWN_INTENDED ||
+        (event->data.down == RAFT_SHM_DOWN_UNASKED && event->process.exit_signal == 0);
+    bool has_given_up = has_exited && succession->interruption.lack.kind != RAFT_SHM_LACKS_NOTHING;
+
     enum raft_failover_cause cause = find_act(succession, step);
-    if (cause != RAFT_FAILOVER_UNKNOWN && cause != RAFT_FAILOVER_SUSPEND) {
+    if (cause != RAFT_FAILOVER_UNKNOWN && cause != RAFT_FAILOVER_SUSPEND && !has_given_up) {
         begin_interruption(succession, step);
     }
     succession->interruption.is_unproven = false;

@@ -271,6 +271,23 @@ static bool explain_rivals(const struct raft_view *view, struct raft_reason *rea
            set_reason(reason, RAFT_REASON_NODE, "%u nodes say that they lead: %s.", count, names);
 }
 
+static bool name_lack(const struct raft_view_node *node, struct raft_reason *reason)
+{
+    char text[RAFT_REASONS_TEXT];
+    raft_view_describe_lack(&node->lack, node->id, false, text, sizeof text);
+    return set_reason(reason, RAFT_REASON_CUT, "%s.", text);
+}
+
+static bool explain_cut_follower(const struct raft_view *view, struct raft_reason *reason)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (view->nodes[i].lack.kind == RAFT_SHM_LACKS_LINK) {
+            return name_lack(&view->nodes[i], reason);
+        }
+    }
+    return false;
+}
+
 /* Names what the leader lacks, or without one what every running node lacks. */
 static bool explain_lack(const struct raft_view *view, struct raft_reason *reason)
 {
@@ -282,13 +299,7 @@ static bool explain_lack(const struct raft_view *view, struct raft_reason *reaso
         }
     }
 
-    if (best == nullptr || best->lack.kind == RAFT_SHM_LACKS_NOTHING) {
-        return false;
-    }
-
-    char text[RAFT_REASONS_TEXT];
-    raft_view_describe_lack(&best->lack, best->id, false, text, sizeof text);
-    return set_reason(reason, RAFT_REASON_CUT, "%s.", text);
+    return best != nullptr && best->lack.kind != RAFT_SHM_LACKS_NOTHING && name_lack(best, reason);
 }
 
 /* Without a leader, it always finds a reason. */
@@ -299,7 +310,7 @@ static bool explain_application(const struct raft_view *view, struct raft_reason
     }
 
     if (view->leader != 0) {
-        return explain_other_trouble(view, reason);
+        return explain_other_trouble(view, reason) || explain_cut_follower(view, reason);
     }
 
     if (view->up == 0) {

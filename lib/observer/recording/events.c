@@ -486,7 +486,7 @@ static void read_exit(const struct raft_shm_event *event, struct raft_fact *fact
 
     /* SIGKILL and SIGTERM are the usual ways to stop a node. */
     bool is_error = signal != 0 ? signal != SIGKILL && signal != SIGTERM : code > 0;
-    if (is_error) {
+    if (is_error && event->data.down != RAFT_SHM_DOWN_INTENDED) {
         raft_shm_event_text(event, fact->text, sizeof fact->text);
     }
 }

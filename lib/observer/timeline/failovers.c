@@ -137,6 +137,12 @@ struct raft_failover_summary raft_failovers_summarize(const struct raft_failover
             summary.frozen_count++;
             continue;
         }
+
+        /* A successor that has led already says nothing about the time to replace a leader. */
+        if (one->duration_us == 0) {
+            summary.overlap_count++;
+            continue;
+        }
         durations[durations_count++] = one->duration_us;
 
         /* Such a time says how long the user took to repair, and not how quick an election is. */
@@ -189,7 +195,8 @@ void raft_failovers_add_json(const struct raft_failovers *failovers, uint64_t fr
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, from);
     struct raft_json *sums = raft_json_add_object(json, "failover_summary");
     raft_json_add_count(sums, "count", summary.count);
-    add_ms(sums, "median_ms", summary.count > summary.frozen_count, (int64_t)summary.median_us);
+    add_ms(sums, "median_ms", summary.count > summary.frozen_count + summary.overlap_count,
+           (int64_t)summary.median_us);
     add_ms(sums, "worst_ms", summary.count > 0, (int64_t)summary.worst_us);
     raft_json_add_count(sums, "approximate", summary.approximate_count);
     raft_json_add_count(sums, "transfers", summary.transfer_count);
@@ -197,6 +204,7 @@ void raft_failovers_add_json(const struct raft_failovers *failovers, uint64_t fr
     raft_json_add_count(sums, "untimed", summary.untimed_count);
     raft_json_add_count(sums, "no_majority", summary.no_majority_count);
     raft_json_add_count(sums, "frozen", summary.frozen_count);
+    raft_json_add_count(sums, "overlapping", summary.overlap_count);
     add_ms(sums, "median_with_majority_ms", summary.median_count > 0,
            (int64_t)summary.majority_median_us);
 }

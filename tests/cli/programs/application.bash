@@ -25,6 +25,9 @@ files:
     shown = None
     while not asked or os.path.exists("{folder}/drains"):
         role = open("{folder}/role").read().strip()
+        if role == "exit":
+            open("{folder}/role", "w").write("follower")
+            raise SystemExit(3)
         if role != shown:
             print("now", shown := role, flush=True)
         time.sleep(0.05)

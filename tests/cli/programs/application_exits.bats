@@ -31,6 +31,22 @@ end_with() { echo "$1" > data/default/n1/end; }
   assert_equal "$(raftctl status n1 -o restarts)" 1
 }
 
+@test "an intended exit fails no report, and its failover counts from the fault" {
+  up_app 'intended_exit: {code: 3}'
+  raftctl partition cut n1 store/all
+  set_role n1 exit
+  wait_for --after 0 'event intended' 'up n1'
+  set_role n1 follower
+  set_role n2 leader
+  wait_for leader=n2
+  run -0 raftctl timeline
+  assert_line --regexp 'n1 cut off +n. .*n1 was cut off from store'
+  run -0 raftctl status
+  assert_output --partial 'n1 is cut off from store'
+  raftctl report report.html
+  run ! grep -c 'exited with an error' report.html
+}
+
 @test "another exit than the declared one stays a crash" {
   ulimit -c 0
   up_ending 'intended_exit: {log: lease lost}'

@@ -28,6 +28,19 @@ is_running() { ! is_stopped "$1"; }
   wait_for 'up n1' 'overlap>0'
 }
 
+@test "changes between two nodes that both lead blame no quorum, and are in no median" {
+  up_app
+  set_role n2 leader
+  wait_for leader=n2
+  raftctl pause n2
+  wait_for leader=n1
+  raftctl resume n2
+  wait_for leader=n2
+  run -0 raftctl timeline
+  refute_output --regexp 'quorum|median 0'
+  assert_output --partial 'not in the median: 3 '
+}
+
 @test "an instance that leads while it stops causes an overlap" {
   up_app
   touch data/default/n1/drains

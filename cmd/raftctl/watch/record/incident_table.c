@@ -105,6 +105,11 @@ static void summarize_failovers(const struct raft_failover_summary *sum, char te
             raft_text_append(text, SUMMARY_TEXT, "not in the median: %zu in frozen time\n",
                              sum->frozen_count);
         }
+        if (sum->overlap_count > 0) {
+            raft_text_append(text, SUMMARY_TEXT,
+                             "not in the median: %zu whose successor led already\n",
+                             sum->overlap_count);
+        }
     }
 
     if (sum->count > 1 && sum->transfer_count > 0) {

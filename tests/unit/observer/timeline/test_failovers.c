@@ -138,7 +138,7 @@ static void a_failover_lasts_from_the_kill_to_the_election_in_cluster_time(void 
               "\"approximate\":false}],"
               "\"failover_summary\":{\"count\":1,\"median_ms\":600.0,\"worst_ms\":600.0,"
               "\"approximate\":0,\"transfers\":0,\"suspends\":0,\"untimed\":0,\"no_majority\":0,"
-              "\"frozen\":0,"
+              "\"frozen\":0,\"overlapping\":0,"
               "\"median_with_majority_ms\":600.0}}");
     free(text);
     raft_json_free(&json);

@@ -58,6 +58,7 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "1970-01-01T01:00:00.074Z','state':'paused','detail':'paused','term':9}]}],"
            "'failovers':[],'failover_summary':{'count':0,'median_ms':null,'worst_ms':null,"
            "'approximate':0,'transfers':0,'suspends':0,'untimed':0,'no_majority':0,'frozen':0,"
+           "'overlapping':0,"
            "'median_with_majority_ms':null},'outages':[{'cause':'no_quorum','nodes':[],"
            "'old_leader':'n4','new_leader':null,'begin_ms':1.0,'end_ms':25.0,'duration_ms':24.0,"
            "'approximate':false,'ending':'down','text':'no majority: n2 was down, n6 was paused; "
