@@ -143,7 +143,8 @@ class Cluster:
 
 
 class _Scopes:
-    """A plugin that limits an allowance in a shared home to its test, class or module."""
+    """A plugin that gives each test, class or module in a shared home its own allowances, and
+    each test its own problems."""
 
     def __init__(self, made: Cluster, name: object) -> None:
         self._made, self._name = made, name
@@ -159,13 +160,17 @@ class _Scopes:
         if scope not in self._open:
             self._open.append(scope)
             self._made.run("review", "enter")
-            node.addfinalizer(lambda: self._leave(scope))
+            node.addfinalizer(lambda: self._leave(node))
 
-    def _leave(self, scope: int) -> None:
-        self._made.env["RAFTCTL_TEST_SCOPE"] = str(scope)
-        self._made.run("review", "leave")
-        self._open.remove(scope)
+    def _leave(self, node: Any) -> None:
+        self._made.env["RAFTCTL_TEST_SCOPE"] = str(id(node))
+        left = self._made.run("review", "leave", f"--title={node.nodeid}")
+        self._open.remove(id(node))
         self._made.env["RAFTCTL_TEST_SCOPE"] = str(self._open[-1])
+
+        # pytest shows one error for a teardown, and that of the last test has the whole verdict.
+        if left.stdout and isinstance(node, pytest.Item) and node is not node.session.items[-1]:
+            pytest.fail(left.stdout, pytrace=False)
 
     def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> None:
         self._enter(request.node, request.fixturenames)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 # scope.bash: a part of raftctl.bash. In a home from setup_file or setup_suite, each test or file has a scope, which
-# limits what it allows. bats runs each in a new shell that may not load the library, so this file is also its BASH_ENV.
+# has its own allowances and problems. bats runs each in a new shell that may not load the library, so this file is also
+# its BASH_ENV.
 
 # bash lists a job until the test waits for it. This script turns the lines of `jobs -l` into PID=EXIT_CODE.
 _RAFTCTL_JOBS='s/^[^ ]* +([0-9]+) (Running|Stopped|Exit ([0-9]+)).*/\1=\3/p'
@@ -27,6 +28,16 @@ _raftctl_save_failure() {
   } > "$1/.test-warnings.failure.$$" 2> /dev/null || true
 }
 
+# Fails a test for the problems of its scope, which are in $_RAFTCTL_FOUND. No line of the test is to blame for them.
+_raftctl_fail_test() {
+  [[ $_RAFTCTL_LAST == teardown && -n $_RAFTCTL_FOUND ]] || return 0
+  echo "$_RAFTCTL_FOUND" >> "$BATS_OUT"
+  [[ -n ${BATS_TEST_COMPLETED:-} ]] || return 0
+  trap - DEBUG
+  # shellcheck disable=SC2034 # bats reads them.
+  BATS_TEST_COMPLETED='' BATS_DEBUG_LAST_STACK_TRACE=() BATS_DEBUG_LASTLAST_STACK_TRACE=()
+}
+
 # The trap has one line and calls no function in a test that has passed, or bats would blame it for a failed teardown.
 _raftctl_enter_scope() {
   [[ ${RAFTCTL_TEST_WARNINGS:-} == "${RAFTCTL_HOME:-}/.test-warnings" ]] || return 0
@@ -43,7 +54,7 @@ _raftctl_enter_scope() {
   _RAFTCTL_REVIEW=(env "RAFTCTL_HOME=$RAFTCTL_HOME" "RAFTCTL_TEST_WARNINGS=$RAFTCTL_TEST_WARNINGS" "RAFTCTL_TEST_SCOPE=$$"
     "$(type -P "${RAFTCTL_BIN:-raftctl}")" review)
   "${_RAFTCTL_REVIEW[@]}" enter
-  trap '[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { [[ $_RAFTCTL_LAST != teardown || -n ${BATS_TEST_COMPLETED:-} ]] || _raftctl_save_failure "${_RAFTCTL_LIST%/*}"; LC_ALL=C jobs -l > "$_RAFTCTL_LIST" || _RAFTCTL_DISCARDED=--lost-jobs; "${_RAFTCTL_REVIEW[@]}" leave ${_RAFTCTL_DISCARDED:-} $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST"); } 2> /dev/null || true' RETURN
+  trap '[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { [[ $_RAFTCTL_LAST != teardown || -n ${BATS_TEST_COMPLETED:-} ]] || _raftctl_save_failure "${_RAFTCTL_LIST%/*}"; LC_ALL=C jobs -l > "$_RAFTCTL_LIST" || _RAFTCTL_DISCARDED=--lost-jobs; _RAFTCTL_FOUND=$("${_RAFTCTL_REVIEW[@]}" leave --title="${BATS_TEST_DESCRIPTION:-${BATS_TEST_FILENAME##*/}}" ${_RAFTCTL_DISCARDED:-} $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST")) || _raftctl_fail_test; } 2> /dev/null || true' RETURN
 }
 
 # This runs when a new shell reads its BASH_ENV, and not when the library is loaded.

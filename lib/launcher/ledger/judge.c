@@ -77,13 +77,20 @@ static bool is_bound(const struct raft_ledger_line *line, enum raft_ledger_mark 
            strcmp(line->key, scope) == 0;
 }
 
+const struct raft_ledger_line *raft_ledger_find_begin(const struct raft_ledger *ledger,
+                                                      const struct raft_ledger_line *line)
+{
+    const struct raft_ledger_line *first = line;
+    while (first > ledger->lines && !is_bound(first, RAFT_LEDGER_BEGIN, line->key)) {
+        first--;
+    }
+    return first;
+}
+
 static void allow_in_scope(const struct raft_ledger *ledger, const struct raft_ledger_line *allow,
                            struct raft_ledger_verdict *verdict)
 {
-    const struct raft_ledger_line *first = allow;
-    while (first > ledger->lines && !is_bound(first, RAFT_LEDGER_BEGIN, allow->key)) {
-        first--;
-    }
+    const struct raft_ledger_line *first = raft_ledger_find_begin(ledger, allow);
 
     /* A background command of a test that has ended still has the test's scope. */
     const struct raft_ledger_line *end = first;

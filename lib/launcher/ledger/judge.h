@@ -42,6 +42,10 @@ enum raft_ledger_moment {
 struct raft_ledger_verdict raft_ledger_judge(const struct raft_ledger *ledger,
                                              enum raft_ledger_moment moment);
 
+/* Returns the line at which the scope of an END or an ALLOW has begun, or else the first one. */
+const struct raft_ledger_line *raft_ledger_find_begin(const struct raft_ledger *ledger,
+                                                      const struct raft_ledger_line *line);
+
 /* Returns whether a result fails a test unless it is allowed. */
 static inline bool raft_ledger_is_problem(enum raft_ledger_mark result)
 {

@@ -16,6 +16,7 @@
 #include "notes/edits.h"
 #include "shm/event_text.h"
 #include "shm/run.h"
+#include "spec/recipe.h"
 #include "supervisor/children.h"
 #include "view/crash.h"
 
@@ -175,6 +176,24 @@ void raft_audit_crash(struct raft_supervisor *supervisor, const char *who, const
 {
     enter(supervisor, (struct raft_ledger_line){.mark = RAFT_LEDGER_CRASH},
           "%s of cluster %s crashed: %s", who, supervisor->paths.name, text);
+}
+
+/* -- warnings ---------------------------------------------------------------------------------- */
+
+/* The key has the pid, because a successor does not inherit the warnings. */
+void raft_audit_hold_warning(struct raft_supervisor *supervisor, const char *text)
+{
+    char warning[RAFT_LEDGER_TEXT_BYTES];
+    raft_text_format(warning, sizeof warning, "raftctl: warning: %s", text);
+
+    const struct entry_key key = make_key(supervisor, "warnings:%d", getpid());
+    tell_test(supervisor, &(struct raft_ledger_line){RAFT_LEDGER_OPEN, key.text, .text = warning});
+}
+
+void raft_audit_release_warnings(struct raft_supervisor *supervisor)
+{
+    const struct entry_key key = make_key(supervisor, "warnings:%d", getpid());
+    tell_test(supervisor, &(struct raft_ledger_line){RAFT_LEDGER_PASSED, .key = key.text});
 }
 
 /* -- checks ------------------------------------------------------------------------------------ */
@@ -351,9 +370,29 @@ void raft_audit_inspect(struct raft_supervisor *supervisor)
     raft_view_checks_finish(&checks);
 }
 
+static void note_uncompared_data(const struct raft_supervisor *supervisor)
+{
+    static struct raft_recipe recipe; /* static because it is large */
+    const struct raft_spec *spec = &supervisor->spec;
+    char text[256];
+    if (!raft_spec_has_servers(spec) || raft_spec_is_connected(spec) || spec->nodes_count < 2 ||
+        raft_recipe_read(spec, "recipe", &recipe, text, sizeof text) != RAFT_OK ||
+        recipe.hash.source == RAFT_RECIPE_NONE) {
+        return;
+    }
+
+    raft_text_format(text, sizeof text,
+                     "raftctl: note: the data of cluster %s was not compared: it has stopped "
+                     "without a down of this test",
+                     supervisor->paths.name);
+    const struct entry_key key = make_key(supervisor, "data");
+    tell_test(supervisor, &(struct raft_ledger_line){RAFT_LEDGER_NOTE, key.text, .text = text});
+}
+
 void raft_audit_end(struct raft_supervisor *supervisor)
 {
     raft_audit_inspect(supervisor);
+    note_uncompared_data(supervisor);
 
     const struct entry_key key = make_key(supervisor, "checks");
     enter(supervisor, (struct raft_ledger_line){.mark = RAFT_LEDGER_PASSED, .key = key.text},

@@ -11,8 +11,11 @@
 
 #include "supervisor/supervisor_state.h"
 
-/* The key of the entry of the checks, for a cluster's name and raft_shm_run(). */
+/* The keys of two entries, for a cluster's name and raft_shm_run(). A command closes the second one
+ * with its last comparison of the servers' data, or else the end of the run notes that none came.
+ */
 #define RAFT_AUDIT_CHECKS_KEY "run:%s:%" PRIu64 ":checks"
+#define RAFT_AUDIT_DATA_KEY   "run:%s:%" PRIu64 ":data"
 
 /* Opens the entry of the checks. Call it before any node is adopted or started. */
 void raft_audit_begin(struct raft_supervisor *supervisor);
@@ -26,6 +29,11 @@ void raft_audit_exit(struct raft_supervisor *supervisor, const struct raft_child
 
 /* Enters a crash that has not ended a node: that of one of its other processes, or of a client. */
 void raft_audit_crash(struct raft_supervisor *supervisor, const char *who, const char *text);
+
+/* Opens an entry for a warning that waits for a command (missed_clients.h). The second function
+ * closes all of them, because a command has taken the warnings. */
+void raft_audit_hold_warning(struct raft_supervisor *supervisor, const char *text);
+void raft_audit_release_warnings(struct raft_supervisor *supervisor);
 
 /* Judges the new events. */
 void raft_audit_follow(struct raft_supervisor *supervisor);

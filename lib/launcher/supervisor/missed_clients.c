@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "shm/clients.h"
+#include "supervisor/audit.h"
 #include "supervisor/missed_needs.h"
 #include "view/clients.h"
 #include "view/missed.h"
@@ -158,8 +159,8 @@ static bool describe_unsent(const struct raft_shm *shm, const struct raft_fault 
     return true;
 }
 
-static void report_as(struct raft_supervisor *supervisor, struct raft_shm_event event,
-                      const char *list_name, const char *text)
+static void report(struct raft_supervisor *supervisor, struct raft_shm_event event,
+                   const char *list_name, const char *text)
 {
     event.type = RAFT_SHM_EVENT_CLUSTER;
     raft_supervisor_report(supervisor, &event, "%s", text);
@@ -177,22 +178,18 @@ static void report_as(struct raft_supervisor *supervisor, struct raft_shm_event 
     }
 }
 
-static void report(struct raft_supervisor *supervisor, const char *list_name, const char *text)
-{
-    report_as(supervisor, (struct raft_shm_event){}, list_name, text);
-}
-
 void raft_missed_note_no_effect(struct raft_supervisor *supervisor, uint64_t fault,
                                 const char *text)
 {
     const struct raft_shm_event event = {.no_effect.fault = fault,
                                          .data.change = RAFT_SHM_CHANGE_NO_EFFECT};
-    report_as(supervisor, event, REMARKS, text);
+    report(supervisor, event, REMARKS, text);
 }
 
 void raft_missed_warn(struct raft_supervisor *supervisor, const char *text)
 {
-    report(supervisor, WARNINGS, text);
+    raft_audit_hold_warning(supervisor, text);
+    report(supervisor, (struct raft_shm_event){}, WARNINGS, text);
 }
 
 void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct raft_fault *fault,
@@ -224,9 +221,9 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
 
         char text[RAFT_SHM_DETAIL];
         if (describe_miss(fault, &use, text)) {
-            report(supervisor, WARNINGS, text);
+            raft_missed_warn(supervisor, text);
         } else if (describe_idle(fault, &use, text) || describe_unsent(shm, fault, &use, text)) {
-            report(supervisor, REMARKS, text);
+            report(supervisor, (struct raft_shm_event){}, REMARKS, text);
         }
     }
 }
@@ -259,7 +256,7 @@ void raft_missed_nodes_check(struct raft_supervisor *supervisor)
         bool is_new = fault->id > supervisor->warned_faults[i];
         if (is_new && raft_missed_by_fault(supervisor->shm, faults->ids, fault, text)) {
             supervisor->warned_faults[i] = fault->id;
-            report(supervisor, WARNINGS, text);
+            raft_missed_warn(supervisor, text);
         }
     }
 
@@ -269,7 +266,7 @@ void raft_missed_nodes_check(struct raft_supervisor *supervisor)
         bool is_new = breakpoint->id > supervisor->warned_breaks[i];
         if (is_new && raft_missed_by_break(supervisor->shm, breaks->ids, breakpoint, text)) {
             supervisor->warned_breaks[i] = breakpoint->id;
-            report(supervisor, WARNINGS, text);
+            raft_missed_warn(supervisor, text);
         }
     }
 }
@@ -288,6 +285,10 @@ void raft_missed_clients_check_all(struct raft_supervisor *supervisor)
 struct raft_json *raft_missed_clients_deliver(struct raft_supervisor *supervisor,
                                               struct raft_json *answer)
 {
+    if (raft_json_get(supervisor->missed_clients, WARNINGS) != nullptr) {
+        raft_audit_release_warnings(supervisor);
+    }
+
     static const char *const lists[] = {WARNINGS, REMARKS};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         if (raft_json_get(supervisor->missed_clients, lists[i]) != nullptr) {

@@ -8,7 +8,8 @@
  * which the node may find out at any time.
  *
  * A miss becomes an event and a warning. No command is running when a fault expires, so warnings
- * wait for the next response to partition, link, heal, break or down.
+ * wait for the next response to partition, link, heal, break or down, or for the end of a test.
+ * Meanwhile they are open entries in the test's ledger (audit.h).
  */
 #ifndef RAFT_SUPERVISOR_MISSED_CLIENTS_H
 #define RAFT_SUPERVISOR_MISSED_CLIENTS_H

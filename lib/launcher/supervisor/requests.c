@@ -20,6 +20,7 @@
 #include "supervisor/children.h"
 #include "supervisor/commands.h"
 #include "supervisor/members.h"
+#include "supervisor/missed_clients.h"
 #include "supervisor/ports.h"
 #include "supervisor/program.h"
 #include "supervisor/restore.h"
@@ -39,7 +40,10 @@ static struct raft_json *answer_audit(struct raft_supervisor *supervisor,
                                       const struct raft_json *json)
 {
     raft_audit_inspect(supervisor);
-    return answer_ping(supervisor, request, json);
+
+    struct raft_json *answer = answer_ping(supervisor, request, json);
+    bool ends_test = raft_json_bool(json, "ends_test", false);
+    return ends_test ? raft_missed_clients_deliver(supervisor, answer) : answer;
 }
 
 static const struct verb {

@@ -202,6 +202,11 @@ void raft_spawn_read_ready(int fd, int timeout_ms, char *line, size_t bytes)
     int err = fcntl(errors, F_DUPFD, 10);
     int copy = fcntl(kept >= 0 ? kept : input, F_DUPFD, 10);
 
+    /* The file is in memory and has its size, so this cannot fail. */
+    if (self->pid_file != nullptr) {
+        (void)!pwrite(*self->pid_file, &(pid_t){getpid()}, sizeof(pid_t), 0);
+    }
+
     setpgid(0, 0);
     if (input >= 0 && out >= 0 && copy >= 0 && dup2(input, 0) >= 0 && dup2(out, 1) >= 0 &&
         dup2(err, 2) >= 0 && dup2(copy, KEPT_FD) >= 0) {

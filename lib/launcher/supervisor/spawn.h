@@ -47,9 +47,10 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
 
 struct raft_spawn_self {
     char *const *argv;
-    int kept;         /* the child gets this descriptor as number 3; -1 = none */
-    const int *input; /* its stdin; nullptr = an empty one */
-    bool outlives_us; /* false: it gets SIGINT when the calling thread ends, also by kill -9 */
+    int kept;            /* the child gets this descriptor as number 3; -1 = none */
+    const int *input;    /* its stdin; nullptr = an empty one */
+    const int *pid_file; /* it writes its pid_t to the start of this file before it runs */
+    bool outlives_us;    /* false: it gets SIGINT when the calling thread ends, also by kill -9 */
 };
 
 /* Starts this program again as a child, with our environment and a process group of its own. Its

@@ -164,7 +164,10 @@ END
   run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes -k 'not tolerant'
   for option in own class; do assert_line --regexp "^allowed: raftctl load --$option"; done
   for option in before after; do assert_line --regexp "^raftctl load --$option"; done
-  run -0 as_user /usr/bin/python3 -m pytest -q --basetemp homes
+  assert_line --regexp '^ERROR test_app.py::test_before'
+  assert_line --regexp '^raftctl load --before.*during "test_app.py::test_before"'
+  refute_line --regexp '^ERROR .*(test_allows|TestClass)'
+  run -0 as_user /usr/bin/python3 -m pytest -q --basetemp homes test_app.py::test_{tolerant,before}
 }
 
 @test "the fixture for pytest passes the test timing as a default, which a server ignores" {

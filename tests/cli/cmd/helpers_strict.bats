@@ -77,7 +77,10 @@ ATtest "allows" { crash n2; raftctl allow crash; crash n3; }
 ATtest "after" { crash n3; run raftctl load --rte 50; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(grep -oP '^# \K(allowed: )?n.(?= of cluster)' <<< "$output" | paste -sd,)" 'n1,allowed: n2,allowed: n3,n3'
+  assert_equal "$(results)" "not ok 1 before,ok 2 allows,not ok 3 after,not ok 4 teardown_file failed"
+  assert_output --regexp 'not ok 1 before.*n1 of cluster default crashed.*ok 2 allows'
+  assert_equal "$(sed -nE 's/^# (.*n.) of cluster.*[(]during "(.*)"[)]$/\1 \2/p' <<< "$output" | paste -sd,)" \
+    'n1 before,allowed: n2 allows,allowed: n3 allows,n3 after'
   assert_line --regexp '^# allowed: raftctl load --rte'
 }
 
@@ -90,8 +93,8 @@ ATtest "allows" { run raftctl load --second; raftctl allow warning; run raftctl 
 ATtest "after" { run raftctl load --fourth; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(results)" "ok 1 before,ok 2 allows,ok 3 after,not ok 4 teardown_file failed"
-  assert_equal "$(grep -oP '^# \K(allowed: )?raftctl load --\w+' <<< "$output" | sed 's/raftctl load --//' | paste -sd,)" \
+  assert_equal "$(results)" "not ok 1 before,ok 2 allows,not ok 3 after,not ok 4 teardown_file failed"
+  assert_equal "$(grep -oP '^# \K(allowed: )?raftctl load --\w+(?=.*during)' <<< "$output" | sed 's/raftctl load --//' | paste -sd,)" \
     'first,allowed: second,allowed: third,fourth'
 }
 
@@ -249,7 +252,7 @@ END
   assert_line --regexp '^# .*assert down n1 failed unnoticed, with exit code 1'
 }
 
-@test "an assert that has failed in the background fails a file whose tests share a cluster" {
+@test "an assert that has failed in the background fails its test on a shared cluster" {
   write_tests my.bats << 'END'
 setup_file() { cluster_up 1; }
 teardown_file() { cluster_down; }
@@ -259,7 +262,7 @@ ATtest "expects" { raftctl assert no-leader down n1 3>&- & await_job; wait $! ||
 ATtest "discards" { raftctl assert paused n1 3>&- & wait; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(results)" "ok 1 forgets,ok 2 expects,ok 3 discards,not ok 4 teardown_file failed"
+  assert_equal "$(results)" "not ok 1 forgets,ok 2 expects,not ok 3 discards,not ok 4 teardown_file failed"
   assert_line --regexp '^# .*assert paused n1 failed unnoticed'
   assert_line --regexp '^# .*assert down n1 failed unnoticed'
   refute_line --regexp 'no-leader .*failed unnoticed'

@@ -180,3 +180,21 @@ END
   assert_line --partial 'raftctl allow violation'
   refute_output --partial 'allow warning'
 }
+
+@test "a check that is lost with its supervisor or its cluster is never silent" {
+  require_pidfd_getfd
+  write_store
+  echo "hash: {command: 'sh -c \"echo 7 is a\" {revision}', revision: '^(\d+)', value: 'is (\w+)'}" >> store.yaml
+  write_tests my.bats << 'END'
+teardown() { cluster_down; }
+miss() { cluster_up 1; raftctl exec shop -- true; raftctl partition isolate shop "$@"; }
+signal() { local pid; pid=$(supervisor_pid); kill "$1" "$pid"; tail --pid="$pid" -s 0.01 -f /dev/null; }
+ATtest "fresh" { miss; raftctl up -d --fresh --yes; }
+ATtest "killed" { miss --for 1ms; raftctl wait event 'never tried' --after 0; signal -KILL; }
+ATtest "data" { cluster_up 2 -f store.yaml; signal -TERM; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "not ok 1 fresh,not ok 2 killed,ok 3 data"
+  assert_output --regexp 'not ok 1.*shop has never tried.*not ok 2.*shop has never tried'
+  assert_line --partial 'the data of cluster default was not compared'
+}

@@ -36,6 +36,12 @@ teardown() { cluster_down; }
   assert_equal "$(sed -n '/^AT  *COMMAND$/,/^$/s/^[0-9:.]*  //p' <<< "$output")" "$(printf '%s\n' "${typed[@]}")"
   assert_output --regexp 'AT +COMMAND.*AT +OLD LEADER'
   assert_equal "$(raftctl timeline --json | json '["commands"][3]["text"]')" 'backup saved'
+
+  raftctl kill all
+  run -1 raftctl pause n1
+  run -0 raftctl timeline
+  assert_line --regexp '  kill all$'
+  assert_line --regexp '  pause n1  .failed with exit code 1.$'
 }
 
 @test "the strips of long ids begin below the first time" {

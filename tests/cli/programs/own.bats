@@ -457,6 +457,15 @@ if body["type"] == "write":
   assert_equal "$(raftctl get 1)" 2
 }
 
+@test "own nodes: commit+N waits for further writes" {
+  cluster_up 1 -- python3 "$root/clusters/own/raft.py"
+  raftctl put 1 1
+  run -124 raftctl wait commit+1 -t 0.1
+  "$RAFTCTL_BIN" load 3>&- &
+  raftctl wait commit+5
+  slay $!
+}
+
 @test "own nodes: a restarted node that leads with only its own vote is reported" {
   sed 's/^        self.open_file(init.*/&\n        self.majority = 1 if self.current_term else self.majority/' \
     "$root/clusters/own/raft.py" > alone.py

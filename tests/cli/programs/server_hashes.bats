@@ -39,6 +39,8 @@ up_stand_in() {
   echo '7 on 1 is a' > hash.2.7
   run -0 raftctl check
   assert_line --regexp '^state_machine_safety +ok .*n1, n2 and n3 have the same hash$'
+  raftctl report page.html
+  assert grep -q 'n1, n2 and n3 have the same hash' page.html
 
   for response in '7 on 2 is c' '7 on 1 is FLEETING' 'no hash'; do
     echo "$response" > hash.3
@@ -52,6 +54,8 @@ up_stand_in() {
   raftctl resume n3
 
   raftctl allow violation
+  raftctl report page.html
+  assert grep -q 'the data of n3 differs' page.html
   run -10 raftctl check
   assert_output --partial 'the data of n3 differs from that of n1 and n2'
 }

@@ -34,11 +34,20 @@ END
   assert_output hello
   assert [ ! -e failures ]
 
-  run -42 raftctl test 1 -- sh -c 'exit 42'
+  run -42 raftctl test 1 -- sh -c 'echo one; echo two >&2; echo three; exit 42'
+  assert_equal "$(cat failures/*/output.txt)" $'one\ntwo\nthree'
+  assert grep -qx ' *two' failures/*/summary.txt
   assert_line "The logs and a report are in $(echo "$PWD"/failures/test-*/test-*)"
   for file in n1.log events.txt report.html; do assert [ -s failures/*/*/"$file" ]; done
   assert grep -q leader failures/*/*/status.txt
   assert_equal "$(ls -A "$TMPDIR")" ''
+}
+
+@test "test keeps the end of a long output, and its command notices that the reader has left" {
+  raftctl test 1 -- sh -c 'seq 500000; exit 1' | cksum > sum
+  assert_equal "$(cat sum)" "$(seq 500000 | cksum)"
+  tail -c 1M failures/*/output.txt | cmp - <(seq 500000 | tail -c 1M)
+  raftctl test 1 -- yes | head -n 1
 }
 
 @test "test never uses an existing cluster, whatever names it" {

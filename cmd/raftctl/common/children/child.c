@@ -71,6 +71,7 @@ static pid_t start(const struct child *child, int output)
 
     const struct raft_spawn_self self = {.argv = argv,
                                          .input = child->input,
+                                         .pid_file = child->pid_file,
                                          .outlives_us = child->outlives_us,
                                          .kept =
                                              child->inherited != nullptr ? *child->inherited : -1};

@@ -25,6 +25,7 @@ struct child {
     const int *output;       /* its stdout, unless there is take_output() */
     bool joins_errors;       /* CHILD_SELF: its stderr goes where its stdout goes */
     const int *inherited;    /* CHILD_SELF: it stays open, as number 3 */
+    const int *pid_file;     /* CHILD_SELF: see struct raft_spawn_self */
     bool outlives_us;        /* CHILD_SELF: it gets no signal when this process dies */
 
     /* Gets its stdout in pieces. What its own children write after its end is not awaited. */

@@ -111,6 +111,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
                                   .argv = (const char *const *)argv,
                                   .joins_errors = true,
                                   .inherited = has_guard ? &child->guard->ready : &child->result,
+                                  .pid_file = child->pid_file,
                                   .outlives_us = has_guard,
                                   .take_output = take_output,
                                   .signals = &child->signals,

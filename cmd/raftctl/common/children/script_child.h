@@ -26,6 +26,7 @@ struct script_child {
      * not get the first signal. The command also inherits the pipe whose closing the guard waits
      * for, so nothing is undone before the command has ended. */
     const struct raft_process *guard;
+    const int *pid_file; /* tells the guard the pid of a command that makes a fault */
 };
 
 /* Begins to catch signals. An error ends the program. */

@@ -79,10 +79,12 @@ void mistakes_report(const char *line, int code, const char *complaint)
         const char *name = strchr(unknown.text + strlen("name:"), ':') + 1;
         test_open(unknown.text, "%s: %s does not exist", line, name);
     } else if (is_rejected) {
-        test_record(TEST_WARNINGS, "%s: rejected with exit code %d: %s", line, code, complaint);
+        test_close(nullptr, RAFT_LEDGER_UNKNOWN, "%s: rejected with exit code %d: %s", line, code,
+                   complaint);
     } else if (complaint != nullptr && code == EXIT_NO_SUCH) {
         /* This depends on the cluster's state, as `start down` does. */
-        test_record(TEST_NOTES, "%s: rejected with exit code %d: %s", line, code, complaint);
+        test_close(nullptr, RAFT_LEDGER_NOTE, "%s: rejected with exit code %d: %s", line, code,
+                   complaint);
     }
 }
 

@@ -183,6 +183,7 @@ enum raft_error try_supervisor(struct call *call, struct raft_json *request, uin
     enum raft_error error =
         raft_control_request(path, request, timeout_ms, &call->answer, message, sizeof message);
     raft_json_free(&request);
+    warn_of_missed_clients(call, call->answer);
     return error;
 }
 

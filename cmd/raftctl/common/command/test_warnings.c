@@ -139,15 +139,6 @@ void test_fail(const char *key, int code, const char *format, ...)
     va_end(arguments);
 }
 
-void test_record(enum test_result result, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    write_formatted((struct raft_ledger_line){.mark = (enum raft_ledger_mark)result}, format,
-                    arguments);
-    va_end(arguments);
-}
-
 /* The link leads to the stderr of the process that prints the verdict. */
 #define SUMMARY_LINK ".stderr"
 
@@ -178,7 +169,7 @@ static void print_recorded(const struct call *call, const char *label, const cha
 
 static void record_warning(const struct call *call, const char *text)
 {
-    test_record(TEST_WARNINGS, "raftctl: %s: warning: %s", call->command->name, text);
+    test_close(nullptr, RAFT_LEDGER_UNKNOWN, "raftctl: %s: warning: %s", call->command->name, text);
 }
 
 void test_warn(const struct call *call, const char *format, ...)
@@ -215,41 +206,33 @@ void test_note(const struct call *call, const char *format, ...)
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
 
-    test_record(TEST_NOTES, "raftctl: %s: note: %s", call->command->name, text);
+    test_close(nullptr, RAFT_LEDGER_NOTE, "raftctl: %s: note: %s", call->command->name, text);
     print_recorded(call, "note", text);
 }
 
-/* A step is an entry that has passed. Its number is 1 until the step is forgotten. */
-static void write_step(const char *step, bool is_taken)
+static bool find_step(const char *step, char path[PATH_MAX])
 {
-    /* A failure has marked the ledger as incomplete. */
-    (void)test_write(
-        &(struct raft_ledger_line){.mark = RAFT_LEDGER_PASSED, .key = step, .number = is_taken});
-}
-
-bool test_has_taken(const char *step)
-{
-    struct raft_ledger ledger = test_read_ledger();
-    const struct raft_ledger_line *line = raft_ledger_find(&ledger, step);
-    bool is_taken = line != nullptr && line->number != 0;
-    raft_ledger_finish(&ledger);
-    return is_taken;
+    char suffix[NAME_MAX];
+    raft_text_format(suffix, sizeof suffix, ".step.%s", step);
+    return test_find_path(suffix, path);
 }
 
 bool test_repeats(const char *step)
 {
-    bool is_taken = test_has_taken(step);
-    if (!is_taken) {
-        write_step(step, true);
+    char path[PATH_MAX];
+    if (!find_step(step, path) || mknod(path, S_IFREG | 0666, 0) == 0) {
+        return false;
     }
-    return is_taken;
+
+    bool is_repeated = errno == EEXIST;
+    if (!is_repeated) {
+        test_mark_incomplete();
+    }
+    return is_repeated;
 }
 
 bool test_forget(const char *step)
 {
-    bool is_taken = test_has_taken(step);
-    if (is_taken) {
-        write_step(step, false);
-    }
-    return is_taken;
+    char path[PATH_MAX];
+    return find_step(step, path) && unlink(path) == 0;
 }

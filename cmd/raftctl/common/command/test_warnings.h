@@ -21,14 +21,6 @@
 /* With this and a file's name after the path of the warnings, a failed test keeps that file. */
 #define TEST_EVIDENCE_SUFFIX ".evidence."
 
-/* The results of test_record(). */
-enum test_result {
-    TEST_VIOLATIONS = RAFT_LEDGER_VIOLATION,
-    TEST_WARNINGS = RAFT_LEDGER_UNKNOWN,
-    TEST_UNUSED = RAFT_LEDGER_UNUSED,
-    TEST_NOTES = RAFT_LEDGER_NOTE
-};
-
 /* Returns whether this command is part of a test. */
 bool test_is_running(void);
 
@@ -57,17 +49,14 @@ void test_prepare(const struct raft_ledger_line *line, struct raft_ledger_prepar
 [[gnu::format(printf, 2, 3)]]
 void test_open(const char *key, const char *format, ...);
 
-/* Closes an entry with its result. If it is closed already, its first result stays. */
+/* Closes an entry with its result. If it is closed already, its first result stays. The key nullptr
+ * is for a finding that another entry covers, such as that of the command (judging.h). */
 [[gnu::format(printf, 3, 4)]]
 void test_close(const char *key, enum raft_ledger_mark result, const char *format, ...);
 
 /* Closes an entry as FAILED, which no allowance excuses. The key may be nullptr. */
 [[gnu::format(printf, 3, 4)]]
 void test_fail(const char *key, int code, const char *format, ...);
-
-/* Enters a result for which no entry was opened. */
-[[gnu::format(printf, 2, 3)]]
-void test_record(enum test_result result, const char *format, ...);
 
 /* Says that this process will print the test's verdict to its stderr. Commands that have the same
  * stderr then only record their warnings and notes, so that each appears once. */
@@ -86,14 +75,11 @@ void test_warn_on_terminal(const struct call *call, const char *format, ...);
 [[gnu::format(printf, 2, 3)]]
 void test_note(const struct call *call, const char *format, ...);
 
-/* Notes that the test has taken this step, and returns whether it had done so before.
- * Outside a test it returns false. */
+/* Notes in a file beside the ledger that the test has taken this step, and returns whether it had
+ * done so before. Outside a test it returns false. */
 bool test_repeats(const char *step);
 
-/* Returns whether test_repeats() has noted this step. */
-bool test_has_taken(const char *step);
-
-/* The same, but also forgets the step. */
+/* Forgets such a step, and returns whether the test had taken it. */
 bool test_forget(const char *step);
 
 #endif

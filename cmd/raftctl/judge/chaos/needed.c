@@ -193,7 +193,7 @@ bool chaos_needed_find_user_fault(const struct chaos *chaos, char text[CHAOS_USE
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &chaos->call->view->faults.list[i];
         if (fault->id != 0 && (raft_fault_slots(fault) & needed->nodes) != 0 &&
-            !undo_has_fault(&chaos->own, fault)) {
+            !undo_has_fault(chaos->call, &chaos->own, fault)) {
             append(text, CHAOS_USER_FAULT_BYTES,
                    "a needed cluster has the fault f%" PRIu64
                    ", which this run did not inject (raftctl heal removes all faults)",

@@ -3,6 +3,7 @@
 #include "chaos/own_faults.h"
 
 #include <string.h>
+#include <unistd.h>
 
 static void add_node(struct raft_target *list, raft_id id)
 {
@@ -42,36 +43,34 @@ static const struct raft_faults *read_faults(const struct chaos *chaos)
     return is_read ? &faults : &chaos->call->view->faults;
 }
 
-void chaos_own_begin_fault(struct chaos *chaos, enum raft_fault_scope scope)
+void chaos_own_begin_fault(struct chaos *chaos)
 {
-    chaos->own.other_scopes = ~(1U << scope);
     chaos->own.fault = read_faults(chaos)->next_id;
+    chaos->own.maker = getpid(); /* It makes no fault itself, so none counts before the command. */
+    chaos->child.pid_file = &chaos->guard_file;
 }
 
-/* The event of the command that has made a fault names its process. */
-static bool is_of_another_command(const struct chaos *chaos, const struct raft_fault *fault)
+uint64_t chaos_own_end_fault(struct chaos *chaos, bool is_done)
 {
-    struct raft_shm_cursor cursor = {.next = fault->since};
-    struct raft_shm_event event;
-    return raft_shm_event_next(chaos->call->shm, &cursor, &event) && event.seq == fault->since &&
-           event.command.pid != (uint64_t)chaos->child.pid;
-}
+    chaos->own.maker = chaos->child.pid;
+    chaos->child.pid_file = nullptr;
 
-uint64_t chaos_own_end_fault(struct chaos *chaos)
-{
+    /* The supervisor may still receive the request of a command that has failed or was killed. */
+    if (!is_done) {
+        return 0;
+    }
+
     uint64_t made = 0;
     const struct raft_faults *faults = read_faults(chaos);
     uint64_t active[RAFT_FAULTS_MAX] = {0};
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
-        bool is_new = fault->id >= chaos->own.fault;
-        if (!undo_has_fault(&chaos->own, fault) ||
-            (is_new && is_of_another_command(chaos, fault))) {
+        if (!undo_has_fault(chaos->call, &chaos->own, fault)) {
             continue;
         }
 
         active[i] = fault->id;
-        if (is_new) {
+        if (fault->id >= chaos->own.fault) {
             made = fault->id;
         }
     }

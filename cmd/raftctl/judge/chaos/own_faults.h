@@ -14,10 +14,10 @@ void chaos_own_add_halted(struct chaos *chaos);
 /* Removes all other nodes from the list. Call it after a command has succeeded. */
 void chaos_own_keep_halted(struct chaos *chaos);
 
-/* Call these around the command that makes a fault. Until the second one, which returns the id of
- * that fault or 0, every new fault of the scope counts as the run's. */
-void chaos_own_begin_fault(struct chaos *chaos, enum raft_fault_scope scope);
-uint64_t chaos_own_end_fault(struct chaos *chaos);
+/* Call these around the command that makes a fault. The second one returns the id of that fault, or
+ * 0. is_done: the command has run to its end, and succeeded. */
+void chaos_own_begin_fault(struct chaos *chaos);
+uint64_t chaos_own_end_fault(struct chaos *chaos, bool is_done);
 
 /* Is the node with this position in before.nodes paused or down because of another's command? */
 bool chaos_is_halted_by_user(const struct chaos *chaos, uint32_t position);

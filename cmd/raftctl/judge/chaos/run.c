@@ -149,16 +149,12 @@ int chaos_make(struct chaos *chaos, const struct raft_fault_line *line)
     raft_fault_line_write(line, text, sizeof text);
     bool has_id = raft_fault_row(kind)->scope != RAFT_FAULT_OF_PROCESSES;
     if (has_id) {
-        chaos_own_begin_fault(chaos, raft_fault_row(kind)->scope);
+        chaos_own_begin_fault(chaos);
     }
 
     int code = chaos_act(chaos, text);
-
-    /* The supervisor may still receive the request of a command that has failed or was killed. */
-    chaos->last_fault = 0;
-    if (has_id && code == EXIT_DONE && chaos->child.signals_count <= 1) {
-        chaos->last_fault = chaos_own_end_fault(chaos);
-    }
+    bool is_done = code == EXIT_DONE && chaos->child.signals_count <= 1;
+    chaos->last_fault = has_id ? chaos_own_end_fault(chaos, is_done) : 0;
 
     chaos_writes_note_fault(chaos->writes);
     if (code == EXIT_DONE) {

@@ -212,8 +212,8 @@ static void note_empty_bounds(const struct call *call, const struct raft_conditi
     for (uint32_t i = 0; i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
         if (term->test == RAFT_BREAK_LEAST && term->number == 0 && !term->negated) {
-            test_record(TEST_NOTES, "raftctl: %s: note: \"%s\" is always true", call->command->name,
-                        term->text);
+            test_close(nullptr, RAFT_LEDGER_NOTE, "raftctl: %s: note: \"%s\" is always true",
+                       call->command->name, term->text);
         }
     }
 }

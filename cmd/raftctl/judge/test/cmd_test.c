@@ -27,6 +27,7 @@
 #include "run_commands.h"
 #include "spec/recipe.h"
 #include "test/home.h"
+#include "test/tee.h"
 #include "tree/tree.h"
 #include "verdict/finish.h"
 #include "waiting/after_start.h"
@@ -336,6 +337,22 @@ static void finish_leftovers(void)
     leftovers_stop_own_clusters();
 }
 
+static void report_no_use(const struct client_command *client, enum test_use use)
+{
+    if (client->mode != CLIENT_RUNNER) {
+        test_close(nullptr, RAFT_LEDGER_NOTE,
+                   "raftctl: test: note: not checked: whether %s has used the cluster, because its "
+                   "connections cannot be intercepted",
+                   client->name);
+        return;
+    }
+
+    test_close(nullptr, RAFT_LEDGER_UNUSED,
+               "raftctl: test: %s never connected to a node, and no %s command ran. Give your "
+               "application the addresses in $RAFTCTL_ADDRESSES",
+               client->name, use == TEST_USE_DATA ? "data" : "raftctl");
+}
+
 static int run_command(struct call *call, struct test_home *home, struct client_command client)
 {
     int starter = starter_open(&call->paths);
@@ -355,7 +372,9 @@ static int run_command(struct call *call, struct test_home *home, struct client_
     client.starter = &starter;
     client.has_connected = &has_connected;
     test_announce_summary();
+    tee_begin(call);
     int code = client_command_run(call, &client, &end);
+    const char *output = tee_end();
     raft_file_close(&starter);
     call_close(call);
     if (code != EXIT_DONE) {
@@ -367,21 +386,17 @@ static int run_command(struct call *call, struct test_home *home, struct client_
         return abandon(call, home, code);
     }
 
-    /* A command that has failed may not have come that far. Without interception, its connections
-     * are unknown. */
-    if (code == EXIT_DONE && client.mode == CLIENT_RUNNER && !has_connected &&
-        !test_home_was_used(home, use)) {
-        test_record(TEST_UNUSED,
-                    "raftctl: test: %s never connected to a node, and no %s command ran. Give "
-                    "your application the addresses in $RAFTCTL_ADDRESSES",
-                    client.name, use == TEST_USE_DATA ? "data" : "raftctl");
+    /* A command that has failed may not have come that far. */
+    if (code == EXIT_DONE && !has_connected && !test_home_was_used(home, use)) {
+        report_no_use(&client, use);
     }
 
     char reason[PATH_MAX];
-    raft_text_format(reason, sizeof reason,
-                     "%s exited with code %d. Its output is in that of raftctl test.",
-                     client.argv[0], code);
-    const struct test_end test_end = describe_end(call, code != EXIT_DONE ? reason : nullptr);
+    raft_text_format(reason, sizeof reason, "%s exited with code %d. Its output %s.",
+                     client.argv[0], code,
+                     output != nullptr ? "is in output.txt" : "went to a terminal");
+    struct test_end test_end = describe_end(call, code != EXIT_DONE ? reason : nullptr);
+    test_end.output = output;
     int review_code = finish_test(call, &test_end);
     int remove_code = test_home_remove(call, home);
     if (code != EXIT_DONE) {

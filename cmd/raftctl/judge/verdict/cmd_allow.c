@@ -70,7 +70,7 @@ static int run_allow(struct call *call)
      * cluster that cannot be read. */
     bool is_once = !options_given(&call->options, "always") && !verdict_has_scope();
     if (is_once) {
-        (void)finish_review(call);
+        (void)finish_review(call, REVIEW_DATA);
     }
 
     for (int i = 0; i < call->argc; i++) {

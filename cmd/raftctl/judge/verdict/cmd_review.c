@@ -4,7 +4,7 @@
  * test. leftovers.h describes a JOB.
  *
  *     review enter            begins the scope of a test that shares its home (verdict.h)
- *     review leave JOB...     ends that scope
+ *     review leave JOB...     ends that scope; if it fails, prints why and exits as `end` does
  *     review end JOB...       ends the last or only test of the home, prints the verdict to stdout,
  *                             and exits with it (finish.h)
  *     review prepare WORD...  if this command line is an `exec`, makes its client's name known
@@ -27,7 +27,7 @@ static int run_review(struct call *call);
 static const struct option_row review_options[] = {
     FLAG_OPTION(0, "failed", "the test has failed by its own assertions"),
     FLAG_OPTION(0, "lost-jobs", "the list of the test's jobs could not be written"),
-    TEXT_OPTION(0, "title", "TEXT", nullptr, "the test's name, for the directory of its logs"),
+    TEXT_OPTION(0, "title", "TEXT", nullptr, "the test's name"),
     TEXT_OPTION(0, "start", "DIR", nullptr, "the directory in which the test runner has started"),
     {.kind = OPTION_END},
 };
@@ -117,7 +117,7 @@ static int run_review(struct call *call)
 
     /* The last review reports a cluster that cannot be read, so the next two ignore that. */
     if (strcmp(verb, "enter") == 0) {
-        (void)finish_review(call);
+        (void)finish_review(call, REVIEW_DATA);
         verdict_begin_scope();
         return EXIT_DONE;
     }
@@ -127,9 +127,8 @@ static int run_review(struct call *call)
         if (jobs.count > 0) {
             leftovers_await_chaos(&jobs);
         }
-        (void)finish_review(call);
-        verdict_end_scope();
-        return EXIT_DONE;
+        (void)finish_review(call, REVIEW_TEST);
+        return verdict_end_scope(options_text(&call->options, "title", ""), stdout);
     }
 
     if (strcmp(verb, "supervisors") == 0) {

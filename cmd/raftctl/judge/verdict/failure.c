@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "base/assert.h"
@@ -17,6 +18,7 @@
 
 /* With these, the description stays within the limit of the JSON parser. */
 enum { FAILURES_MAX = 20, FAILURE_BYTES = 24000, VERDICT_BYTES = 32000 };
+enum { OUTPUT_BYTES = 16000 }; /* from the end of the output of `raftctl test` */
 
 static void add_failure(struct raft_json *list, const char *title, const char *reason,
                         const char *output, uint64_t end_ns)
@@ -86,8 +88,10 @@ struct raft_json *failure_describe(const struct test_end *end, enum raft_ledger_
     struct raft_json *failures = raft_json_add_array(json, "failures");
     add_files(failures, raft_json_add_array(json, "evidence"));
     if (end->has_failed && raft_json_count(failures) == 0) {
+        const char *output = end->output != nullptr ? end->output : "";
         add_failure(failures, end->title,
-                    end->reason != nullptr ? end->reason : "The test runner reports a failure.", "",
+                    end->reason != nullptr ? end->reason : "The test runner reports a failure.",
+                    output + strlen(output) - MIN(strlen(output), OUTPUT_BYTES),
                     raft_clock_read(CLOCK_REALTIME));
     }
 
@@ -161,7 +165,7 @@ static void print_summary(const struct raft_json *failure, FILE *out)
     }
 }
 
-bool failure_save(const struct raft_json *failure, const char *folder)
+bool failure_save(const struct raft_json *failure, const char *output, const char *folder)
 {
     char path[PATH_MAX];
     raft_text_format(path, sizeof path, "%s/summary.txt", folder);
@@ -172,7 +176,10 @@ bool failure_save(const struct raft_json *failure, const char *folder)
 
     print_summary(failure, out);
 
-    bool is_saved = true;
+    raft_text_format(path, sizeof path, "%s/output.txt", folder);
+    bool is_saved =
+        output == nullptr || raft_file_replace(path, (struct raft_span){output, strlen(output)}, 0);
+
     const struct raft_json *evidence = raft_json_get(failure, "evidence");
     for (size_t i = 0; i < raft_json_count(evidence); i++) {
         const char *name = raft_json_string_at(evidence, i);

@@ -17,7 +17,9 @@
  * commands, omitted}, which the caller frees. */
 struct raft_json *failure_describe(const struct test_end *end, enum raft_ledger_moment moment);
 
-/* Writes that description as summary.txt into a directory, and copies the evidence there. */
-[[nodiscard]] bool failure_save(const struct raft_json *failure, const char *folder);
+/* Writes that description as summary.txt into a directory, and copies the evidence there. `output`
+ * becomes output.txt, unless it is nullptr. */
+[[nodiscard]] bool failure_save(const struct raft_json *failure, const char *output,
+                                const char *folder);
 
 #endif

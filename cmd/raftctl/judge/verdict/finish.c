@@ -14,7 +14,6 @@
 #include "command/test_log.h"
 #include "project/cluster_list.h"
 #include "record/report.h"
-#include "review/review.h"
 #include "verdict/failure.h"
 #include "verdict/keep.h"
 #include "verdict/verdict.h"
@@ -44,24 +43,17 @@ static int visit_clusters(const struct call *call, cluster_step *step, const str
     return worst;
 }
 
-static int review_so_far(struct call *call, const struct test_end *)
+static enum review_depth depth; /* of the present finish_review() */
+
+static int review_one(struct call *call, const struct test_end *)
 {
-    return review_cluster(call, REVIEW_DATA);
+    return review_cluster(call, depth);
 }
 
-int finish_review(const struct call *call)
+int finish_review(const struct call *call, enum review_depth wanted)
 {
-    return visit_clusters(call, review_so_far, nullptr);
-}
-
-/* Until the end, a breakpoint or a partition may still have an effect. */
-static int review_at_end(struct call *call, const struct test_end *)
-{
-    int code = review_cluster(call, REVIEW_LAST);
-    if (code == EXIT_DONE && call->shm != nullptr) {
-        review_effects(call);
-    }
-    return code;
+    depth = wanted;
+    return visit_clusters(call, review_one, nullptr);
 }
 
 static void review_all(const struct call *call)
@@ -70,7 +62,7 @@ static void review_all(const struct call *call)
     static const char text[] =
         "raftctl: the test fails because the invariants could not be checked";
     test_open(key, text);
-    if (visit_clusters(call, review_at_end, nullptr) == EXIT_DONE) {
+    if (finish_review(call, REVIEW_LAST) == EXIT_DONE) {
         test_close(key, RAFT_LEDGER_PASSED, "the clusters were reviewed");
     } else {
         test_fail(key, EXIT_INCONCLUSIVE, text);
@@ -81,10 +73,8 @@ int finish_stop(const struct call *call)
 {
     /* A server that is cut off waits for its peers, which is of no use for data that is deleted. */
     const char *down[] = {"raftctl", "-q", "down", "--all", "--timeout", "2", nullptr};
-    review_set_done(true);
-    int code = self_command_run(call, &(struct self_command){.argv = down});
-    review_set_done(false);
-    return code;
+    (void)setenv(REVIEW_DONE_VARIABLE, "1", 1); /* Otherwise it only takes longer. */
+    return self_command_run(call, &(struct self_command){.argv = down});
 }
 
 /* What has been saved of the test. */
@@ -181,7 +171,7 @@ static void keep_all(const struct call *call, const struct test_end *end,
     const char *verdict = raft_json_string(failure, "verdict", "");
     if (kept.verdict == nullptr || strcmp(kept.verdict, verdict) != 0) {
         char folder[PATH_MAX];
-        if (make_folder("", end, folder) && !failure_save(failure, kept.folder)) {
+        if (make_folder("", end, folder) && !failure_save(failure, end->output, kept.folder)) {
             fprintf(end->out, "raftctl: cannot save the summary in %s: %s\n", kept.folder,
                     strerror(errno));
         }
@@ -215,7 +205,7 @@ static void await_chaos(const struct call *call, const struct test_end *end)
         return;
     }
 
-    (void)finish_review(call); /* The last review reports any error again. */
+    (void)finish_review(call, REVIEW_DATA); /* The last review reports any error again. */
     if (end->has_failed || verdict_fails(RAFT_LEDGER_SO_FAR)) {
         keep_states(call, end);
     }

@@ -9,11 +9,13 @@
 #ifndef RAFTCTL_VERDICT_FINISH_H
 #define RAFTCTL_VERDICT_FINISH_H
 
+#include "review/review.h"
 #include "verdict/leftovers.h"
 
 struct test_end {
     bool has_failed;    /* by its own assertions */
     const char *reason; /* for that, unless a library has saved it (failure.h); may be nullptr */
+    const char *output; /* of the command of `raftctl test`; nullptr = it was not kept */
     const char *title;
     const char *name; /* of the directory for its logs */
     const char
@@ -28,7 +30,7 @@ struct test_end {
 int finish_test(const struct call *call, const struct test_end *end);
 
 /* These are single steps of it. The first two return an exit code. */
-int finish_review(const struct call *call);
+int finish_review(const struct call *call, enum review_depth wanted);
 int finish_stop(const struct call *call);
 void finish_keep(const struct call *call, const struct test_end *end);
 

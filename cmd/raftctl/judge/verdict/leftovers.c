@@ -217,9 +217,9 @@ static void record_failed_checks(struct test_jobs jobs)
         const struct raft_ledger_line *line = verdict->findings[i].line;
         for (int k = 0; k < jobs.count && line->mark == RAFT_LEDGER_TOLD; k++) {
             if (is_failure_of(read_job(jobs.list[k]), line->key)) {
-                test_record(TEST_WARNINGS,
-                            "%s failed unnoticed, with exit code %" PRIu32 "; " ADVICE, line->text,
-                            line->number);
+                test_close(nullptr, RAFT_LEDGER_UNKNOWN,
+                           "%s failed unnoticed, with exit code %" PRIu32 "; " ADVICE, line->text,
+                           line->number);
             }
         }
     }

@@ -60,26 +60,21 @@ bool verdict_allow(const char *word, bool is_once)
                                    .number = result});
 }
 
-static void mark_bound(enum raft_ledger_mark mark)
+/* Returns the title of the innermost scope that has ended after a line, or "". */
+static const char *find_title(const struct raft_ledger *ledger, const struct raft_ledger_line *line)
 {
-    /* A failure has marked the ledger as incomplete. */
-    (void)test_write(&(struct raft_ledger_line){.mark = mark, .key = find_scope()});
-}
-
-void verdict_begin_scope(void)
-{
-    mark_bound(RAFT_LEDGER_BEGIN);
-}
-
-void verdict_end_scope(void)
-{
-    mark_bound(RAFT_LEDGER_END);
+    for (const struct raft_ledger_line *end = line; end < ledger->lines + ledger->count; end++) {
+        if (end->mark == RAFT_LEDGER_END && raft_ledger_find_begin(ledger, end) < line) {
+            return end->text;
+        }
+    }
+    return "";
 }
 
 /* Prints each finding with this result once. */
-static void print_findings(const struct raft_ledger_verdict *verdict, enum raft_ledger_mark result,
-                           FILE *out)
+static void print_findings(const struct period *period, enum raft_ledger_mark result, FILE *out)
 {
+    const struct raft_ledger_verdict *verdict = &period->verdict;
     struct raft_json *printed = raft_json_object(); /* A command in a loop repeats its line. */
 
     for (size_t i = 0; i < verdict->count; i++) {
@@ -91,6 +86,12 @@ static void print_findings(const struct raft_ledger_verdict *verdict, enum raft_
         char line[2 * RAFT_LEDGER_TEXT_BYTES];
         raft_text_format(line, sizeof line, "%s%s", finding->is_allowed ? "allowed: " : "",
                          finding->line->text);
+
+        const char *title = find_title(&period->ledger, finding->line);
+        if (title[0] != '\0') {
+            append(line, sizeof line, " (during \"%s\")", title);
+        }
+
         if (raft_json_get(printed, line) == nullptr) {
             raft_json_add_bool(printed, line, true);
             fprintf(out, "%s\n", line);
@@ -100,12 +101,12 @@ static void print_findings(const struct raft_ledger_verdict *verdict, enum raft_
     raft_json_free(&printed);
 }
 
-static void print_verdict(const struct raft_ledger *ledger,
-                          const struct raft_ledger_verdict *verdict, FILE *out)
+static void print_verdict(const struct period *period, FILE *out)
 {
+    const struct raft_ledger_verdict *verdict = &period->verdict;
     for (enum raft_ledger_mark result = RAFT_LEDGER_VIOLATION; result >= RAFT_LEDGER_NOTE;
          result--) {
-        print_findings(verdict, result, out);
+        print_findings(period, result, out);
     }
 
     /* Milder problems are often consequences of the gravest, so allowing them would be bad advice.
@@ -119,7 +120,7 @@ static void print_verdict(const struct raft_ledger *ledger,
         }
     }
 
-    if (ledger->is_incomplete) {
+    if (period->ledger.is_incomplete) {
         fputs("raftctl: the test fails because its record could not be written completely; check "
               "the free space of the temporary directory\n",
               out);
@@ -130,12 +131,32 @@ int verdict_judge(enum raft_ledger_moment moment, FILE *out)
 {
     struct period period = {};
     period_cover_test(&period);
-    const struct raft_ledger_verdict *verdict = period_judge(&period, moment);
+    int code = judging_exit_code(period_judge(&period, moment));
     if (out != nullptr) {
-        print_verdict(&period.ledger, verdict, out);
+        print_verdict(&period, out);
     }
 
-    int code = judging_exit_code(verdict);
+    period_finish(&period);
+    return code;
+}
+
+void verdict_begin_scope(void)
+{
+    /* A failure has marked the ledger as incomplete, here and below. */
+    (void)test_write(&(struct raft_ledger_line){RAFT_LEDGER_BEGIN, .key = find_scope()});
+}
+
+int verdict_end_scope(const char *title, FILE *out)
+{
+    struct period period = {};
+    period_cover_scope(&period, find_scope());
+    (void)test_write(&(struct raft_ledger_line){RAFT_LEDGER_END, find_scope(), .text = title});
+
+    int code = judging_exit_code(period_judge(&period, RAFT_LEDGER_SO_FAR));
+    if (code != EXIT_DONE) {
+        print_verdict(&period, out);
+    }
+
     period_finish(&period);
     return code;
 }

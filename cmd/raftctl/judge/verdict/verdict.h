@@ -23,7 +23,10 @@ bool verdict_has_scope(void);
 
 /* Mark the bounds of the present scope. Record the clusters' problems first (review.h). */
 void verdict_begin_scope(void);
-void verdict_end_scope(void);
+
+/* If a problem of that scope is not allowed, this prints it and returns the exit code for it. The
+ * end of the home judges it again, and names it by this title. */
+int verdict_end_scope(const char *title, FILE *out);
 
 /* Returns whether the test fails. Until its clusters and commands have ended, ask for SO_FAR. */
 bool verdict_fails(enum raft_ledger_moment moment);

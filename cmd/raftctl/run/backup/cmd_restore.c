@@ -429,7 +429,7 @@ static int run_restore(struct call *call)
 
     read_request_await(call, READ_REQUEST_RESTORE);
     if (raft_spec_has_servers(&spec)) {
-        review_before_loss(call);
+        review_before_restore(call);
     }
 
     await_turn(call, &spec);

@@ -86,7 +86,7 @@ static void clear_run_files(struct call *call)
 /* The control protocol is the same in all versions; if it fails, signals end the processes. */
 int down_end_processes(struct call *call, uint32_t grace)
 {
-    review_before_loss(call);
+    review_before_down(call);
 
     if (try_down(call, grace)) {
         await_supervisor_end(call);
@@ -161,7 +161,7 @@ static int stop_cluster(struct call *call)
         return EXIT_DONE;
     }
 
-    review_before_loss(call);
+    review_before_down(call);
 
     code = send_to_supervisor(call, make_request(call, grace), grace + ANSWER_MS, &call->answer);
     if (code == EXIT_DONE) {

@@ -463,8 +463,9 @@ static int print_verdict(const struct call *call, struct totals totals)
     }
 
     if (totals.observed == 0) {
-        test_record(TEST_NOTES, "raftctl: check: note: the history contains no completed read, so "
-                                "it cannot show a lost write; set RAFTCTL_HISTORY for reads too");
+        test_close(nullptr, RAFT_LEDGER_NOTE,
+                   "raftctl: check: note: the history contains no completed read, so "
+                   "it cannot show a lost write; set RAFTCTL_HISTORY for reads too");
     }
     return EXIT_DONE;
 }

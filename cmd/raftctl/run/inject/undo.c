@@ -140,7 +140,18 @@ static int thaw_nodes(struct call *call, struct script_child *child,
     return nodes != 0 ? undo_run_command(call, child, line) : EXIT_DONE;
 }
 
-bool undo_has_fault(const struct undo_baseline *before, const struct raft_fault *fault)
+/* The event of the command that has made a fault names its process. */
+static bool is_of_another_command(const struct call *call, const struct raft_fault *fault,
+                                  pid_t pid)
+{
+    struct raft_shm_cursor cursor = {.next = fault->since};
+    struct raft_shm_event event;
+    return raft_shm_event_next(call->shm, &cursor, &event) && event.seq == fault->since &&
+           event.command.pid != (uint64_t)pid;
+}
+
+bool undo_has_fault(const struct call *call, const struct undo_baseline *before,
+                    const struct raft_fault *fault)
 {
     uint64_t id = fault->id;
     if (id == 0) {
@@ -153,10 +164,10 @@ bool undo_has_fault(const struct undo_baseline *before, const struct raft_fault 
         }
     }
 
-    if ((before->other_scopes >> raft_fault_scope_stored(fault->kind) & 1) != 0) {
+    if (before->fault == 0 || id < before->fault) {
         return false;
     }
-    return before->fault != 0 && id >= before->fault;
+    return before->maker == 0 || !is_of_another_command(call, fault, before->maker);
 }
 
 int undo_faults(struct call *call, struct script_child *child, const struct undo_baseline *before)
@@ -173,7 +184,8 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &call->view->faults.list[i];
         bool has_clients = (raft_fault_slots(fault) & call->view->clients.slots) != 0;
-        if (undo_has_fault(before, fault) && !has_clients) { /* chaos makes no fault of a client. */
+        if (undo_has_fault(call, before, fault) &&
+            !has_clients) { /* chaos makes no fault of a client. */
             append(line, sizeof line, " f%" PRIu64, fault->id);
             has_new_faults = true;
         }
@@ -211,7 +223,8 @@ int undo_guard_start(struct call *call, const struct undo_baseline *before,
                      struct raft_process *guard)
 {
     int file = memfd_create("faults to undo", MFD_CLOEXEC);
-    if (file < 0 || pwrite(file, before, sizeof *before, 0) != (ssize_t)sizeof *before) {
+    if (file < 0 ||
+        pwrite(file, before, sizeof *before, sizeof(pid_t)) != (ssize_t)sizeof *before) {
         fatal(call, EXIT_FALSE, "cannot create a file in memory: %s", strerror(errno));
     }
 
@@ -227,8 +240,8 @@ int undo_guard_start(struct call *call, const struct undo_baseline *before,
 void undo_guard_update(int file, const struct undo_baseline *before)
 {
     /* The page exists already, so the write cannot fail, and kill -9 cannot divide it. */
-    static_assert(sizeof *before <= 4096);
-    (void)!pwrite(file, before, sizeof *before, 0);
+    static_assert(sizeof(pid_t) + sizeof *before <= 4096);
+    (void)!pwrite(file, before, sizeof *before, sizeof(pid_t));
 }
 
 void undo_guard_end(struct raft_process *guard)
@@ -263,8 +276,13 @@ static int run_guard(struct call *call)
     while (poll(&reader, 1, -1) < 0 && errno == EINTR) { /* until stdout has no reader */
     }
 
-    if (pread(GUARD_FILE, &before, sizeof before, 0) != (ssize_t)sizeof before) {
+    pid_t maker;
+    if (pread(GUARD_FILE, &maker, sizeof maker, 0) != (ssize_t)sizeof maker ||
+        pread(GUARD_FILE, &before, sizeof before, sizeof maker) != (ssize_t)sizeof before) {
         fatal(call, EXIT_FALSE, "cannot read which faults to undo");
+    }
+    if (maker != 0) {
+        before.maker = maker;
     }
 
     must(call_open(call, false));

@@ -15,10 +15,10 @@
 
 /* What a run has to undo. */
 struct undo_baseline {
-    struct raft_target nodes;         /* that must run */
-    uint64_t needed;                  /* the slots of an application's needed nodes that must run */
-    uint64_t fault;                   /* all faults from this id on are the run's; 0 = none is */
-    uint32_t other_scopes;            /* bit s: `fault` does not cover the faults of scope s */
+    struct raft_target nodes; /* that must run */
+    uint64_t needed;          /* the slots of an application's needed nodes that must run */
+    uint64_t fault;           /* all faults from this id on are the run's; 0 = none is */
+    pid_t maker;              /* `fault` covers only the faults of this command; 0 = of any */
     uint64_t faults[RAFT_FAULTS_MAX]; /* the ids of its other faults; 0 = a free place */
     bool must_thaw;                   /* the run may have left one of these nodes frozen */
 };
@@ -27,7 +27,8 @@ struct undo_baseline {
  * output if it fails. */
 int undo_run_command(struct call *call, struct script_child *child, const char *text);
 
-bool undo_has_fault(const struct undo_baseline *before, const struct raft_fault *fault);
+bool undo_has_fault(const struct call *call, const struct undo_baseline *before,
+                    const struct raft_fault *fault);
 
 /* Resumes, starts, thaws and heals what differs from before. */
 int undo_faults(struct call *call, struct script_child *child, const struct undo_baseline *before);
@@ -36,6 +37,7 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
 void undo_write_nodes(const struct undo_baseline *before, uint64_t nodes, char *text, size_t bytes);
 
 /* Starts the guard. Returns the file from which it will read what to undo, which the caller closes.
+ * A pid at the start of that file replaces before->maker (script_child.pid_file).
  * undo_guard_end() kills the guard, so that it restores nothing. */
 int undo_guard_start(struct call *call, const struct undo_baseline *before,
                      struct raft_process *guard);

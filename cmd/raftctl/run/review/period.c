@@ -25,6 +25,21 @@ void period_cover_test(struct period *period)
     period->ledger = test_read_ledger();
 }
 
+void period_cover_scope(struct period *period, const char *scope)
+{
+    struct raft_ledger *ledger = &period->ledger;
+    period_cover_test(period);
+    raft_ledger_add(ledger, &(struct raft_ledger_line){RAFT_LEDGER_END, .key = scope});
+
+    const struct raft_ledger_line *begin =
+        raft_ledger_find_begin(ledger, &ledger->lines[ledger->count - 1]);
+    for (struct raft_ledger_line *line = ledger->lines; line < begin; line++) {
+        if (line->mark < RAFT_LEDGER_OPEN) {
+            line->mark = RAFT_LEDGER_PASSED;
+        }
+    }
+}
+
 static void add_run(struct period *period, const struct raft_archive_source *source)
 {
     uint64_t run = source->shm != nullptr ? raft_shm_run(source->shm) : source->run;

@@ -36,6 +36,9 @@ struct period {
 /* Covers the present test. */
 void period_cover_test(struct period *period);
 
+/* Covers the part of that test since this scope has begun (ledger/judge.h). */
+void period_cover_scope(struct period *period, const char *scope);
+
 /* Covers the whole run that run_open() has returned. It needs no process of the cluster. The ledger
  * is incomplete if the run has none, like those that were recorded before version 0.16. */
 void period_cover_run(struct period *period, const struct call *call,

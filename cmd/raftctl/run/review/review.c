@@ -19,24 +19,23 @@
 
 enum { REPORT_MS = 3000, RECHECK_NS = 10000000, ANSWER_MS = 30000 };
 
-#define DONE_STEP "reviewed"
-
 static void review_unused_breakpoint(const struct call *call, const struct raft_break *breakpoint)
 {
     /* Only the end of the test shows that a server's traffic never became readable. */
     if (breakpoint->point == RAFT_POINT_ROLE && !raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
-        test_record(TEST_WARNINGS,
-                    "raftctl: warning: b%" PRIu64
-                    " of cluster %s could not trigger, because no role was ever known",
-                    breakpoint->id, call->paths.name);
+        test_close(nullptr, RAFT_LEDGER_UNKNOWN,
+                   "raftctl: warning: b%" PRIu64
+                   " of cluster %s could not trigger, because no role was ever known",
+                   breakpoint->id, call->paths.name);
         return;
     }
 
-    test_record(TEST_NOTES, "raftctl: note: b%" PRIu64 " of cluster %s never triggered: %s",
-                breakpoint->id, call->paths.name, breakpoint->text);
+    test_close(nullptr, RAFT_LEDGER_NOTE,
+               "raftctl: note: b%" PRIu64 " of cluster %s never triggered: %s", breakpoint->id,
+               call->paths.name, breakpoint->text);
 }
 
-void review_effects(const struct call *call)
+static void review_effects(const struct call *call)
 {
     const struct raft_view *view = call->view;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
@@ -48,11 +47,11 @@ void review_effects(const struct call *call)
 
     const struct raft_idle_faults idle = raft_idle_faults_read(call->shm, &view->faults);
     if (idle.brief_partition != 0) {
-        test_record(TEST_NOTES,
-                    "raftctl: note: f%" PRIu64
-                    " of cluster %s was shorter than a heartbeat interval, so no node "
-                    "may have noticed it; use partition --wait before you heal it",
-                    idle.brief_partition, call->paths.name);
+        test_close(nullptr, RAFT_LEDGER_NOTE,
+                   "raftctl: note: f%" PRIu64
+                   " of cluster %s was shorter than a heartbeat interval, so no node "
+                   "may have noticed it; use partition --wait before you heal it",
+                   idle.brief_partition, call->paths.name);
     }
 }
 
@@ -84,38 +83,44 @@ static void await_exit_events(struct call *call)
     }
 }
 
-/* The supervisor finds the verdict in the status table. */
-static void review_replicas(struct call *call, enum review_depth depth)
+/* Closes the entry with this key, which may be nullptr. The supervisor finds a difference in the
+ * status table. */
+static void review_replicas(struct call *call, const char *key)
 {
-    if (depth == REVIEW_EVENTS) {
-        return;
-    }
-
     const struct replicas replicas = replicas_compare(call, REPLICAS_QUICKLY);
-    if (depth == REVIEW_LAST && replicas.omitted[0] != 0) {
-        test_record(TEST_NOTES, "raftctl: note: in cluster %s, %s", call->paths.name,
-                    replicas.omitted);
-    }
+    test_close(key, replicas.omitted[0] != 0 ? RAFT_LEDGER_NOTE : RAFT_LEDGER_PASSED,
+               "raftctl: note: in cluster %s, %s", call->paths.name, replicas.omitted);
 }
 
-void review_set_done(bool is_done)
+static void review_for_last_time(struct call *call)
 {
-    (void)(is_done ? test_repeats(DONE_STEP) : test_forget(DONE_STEP)); /* the former state */
+    char key[RAFT_LEDGER_KEY_BYTES];
+    raft_text_format(key, sizeof key, RAFT_AUDIT_DATA_KEY, call->paths.name,
+                     raft_shm_run(call->shm));
+    review_replicas(call, key);
+    review_effects(call);
 }
 
 static bool is_judged(void)
 {
-    return test_is_running() || getenv("RAFTCTL_IN_RUN") != nullptr;
+    bool has_judge = test_is_running() || getenv("RAFTCTL_IN_RUN") != nullptr;
+    return has_judge && getenv(REVIEW_DONE_VARIABLE) == nullptr;
 }
 
-void review_before_loss(struct call *call)
+void review_before_down(struct call *call)
 {
-    if (!is_judged() || call->shm == nullptr || test_has_taken(DONE_STEP)) {
-        return;
+    if (is_judged() && call->shm != nullptr) {
+        call_refresh(call);
+        review_for_last_time(call);
     }
+}
 
-    call_refresh(call);
-    review_replicas(call, REVIEW_LAST);
+void review_before_restore(struct call *call)
+{
+    if (is_judged() && call->shm != nullptr) {
+        call_refresh(call);
+        review_replicas(call, nullptr);
+    }
 }
 
 void review_before_removal(const struct call *call)
@@ -126,10 +131,10 @@ void review_before_removal(const struct call *call)
         return;
     }
 
-    own.command =
-        command_find("check"); /* The real command says if it does not suit the cluster. */
-    if (call_open(&own, true) == EXIT_DONE) {
-        review_before_loss(&own);
+    /* The real command says if it does not suit the cluster. */
+    own.command = command_find("check");
+    if (call_open(&own, true) == EXIT_DONE && own.shm != nullptr) {
+        review_replicas(&own, nullptr);
     }
     call_close(&own);
 }
@@ -194,7 +199,14 @@ int review_cluster(struct call *call, enum review_depth depth)
     (void)unlink(marker);
 
     await_exit_events(call);
-    review_replicas(call, depth);
-    code = send_to_supervisor(call, request_new(call, "audit"), ANSWER_MS, &call->answer);
+    if (depth == REVIEW_LAST) {
+        review_for_last_time(call);
+    } else if (depth != REVIEW_EVENTS) {
+        (void)replicas_compare(call, REPLICAS_QUICKLY); /* The supervisor enters a difference. */
+    }
+
+    struct raft_json *request = request_new(call, "audit");
+    raft_json_add_bool(request, "ends_test", depth == REVIEW_TEST);
+    code = send_to_supervisor(call, request, ANSWER_MS, &call->answer);
     return code == EXIT_DONE && depth == REVIEW_LAST ? require_entry(call) : code;
 }

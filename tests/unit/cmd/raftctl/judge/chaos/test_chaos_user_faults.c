@@ -213,16 +213,16 @@ static void an_added_node_joins_the_run_when_it_votes(void **state)
 static void a_fault_that_a_user_makes_at_the_same_moment_is_not_undone(void **)
 {
     chaos.child.pid = 2;
-    chaos_own_begin_fault(&chaos, RAFT_FAULT_OF_LINKS);
+    chaos_own_begin_fault(&chaos);
     for (uint64_t pid = 1; pid <= 3; pid++) {
         event = (struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND, .command.pid = pid};
         view.faults.list[pid] = (struct raft_fault){
             .id = view.faults.next_id++, .since = raft_shm_event_write(call.shm, 0, &event)};
     }
 
-    assert_int_equal(chaos_own_end_fault(&chaos), view.faults.list[2].id);
+    assert_int_equal(chaos_own_end_fault(&chaos, true), view.faults.list[2].id);
     for (uint64_t pid = 1; pid <= 3; pid++) {
-        assert_int_equal(undo_has_fault(&chaos.own, &view.faults.list[pid]), pid == 2);
+        assert_int_equal(undo_has_fault(&call, &chaos.own, &view.faults.list[pid]), pid == 2);
     }
 }
 
