@@ -73,8 +73,8 @@ READS = """ls path config export status top events timeline report trace logs we
            wait assert sim lab completion port proxy allow version help""".split()
 NEEDS_OTHER_APP = ["bank", "queue", "call", "ask"]  # They write as `put` does.
 
-# How to plant each problem, by the kinds that can have it. Built-in nodes cannot be told to break a rule or to lose a
-# write, nor can the embedded service be told to lose one. No rule of Raft applies to an application.
+# How to plant each problem, by the kinds that can have it. Built-in nodes break a rule only after an edit, which accuses
+# nobody. The embedded service has no keys to lose, and no rule of Raft applies to an application.
 CRASH = """pid=$(raftctl status n2 -o pid)
 kill -ABRT "$(pgrep -P "$(pgrep -d, -P "$pid")" -x 'python3|store' 2> /dev/null || echo "$pid")"
 raftctl wait down n2; raftctl start n2"""
@@ -83,13 +83,17 @@ DIVERGE = """touch rival; raftctl restart n3; rm rival; raftctl call
 until [ -n "$(find "$RAFTCTL_HOME" -name state_differs)" ]; do sleep 0.05; done"""
 AWAIT_WRITES = 'until [ "$(ls data | wc -l)" -gt "$WRITES" ]; do sleep 0.05; done'
 DELETE = f"{AWAIT_WRITES}; rm -f data/*"
+KEYS = "raftctl get --prefix --keys-only '' | grep '^[0-9]' | sort -n"
+DEL = f"""until [ "$({KEYS} | wc -l)" -gt $((WRITES - 1)) ]; do sleep 0.05; done
+for key in $({KEYS} | tail -n 8); do raftctl del "$key"; done"""
 PLANTS = {
     "crash": dict.fromkeys(KINDS, CRASH),
     "daemon": dict.fromkeys(KINDS[1:], "echo > fifo; until raftctl events | grep -q 'signal 11'; do sleep 0.05; done"),
     "client": dict.fromkeys(["built-in", "stdio", "server", "application"],
                             "raftctl exec shop -- sh -c 'kill -SEGV $$' || true"),
     "violation": {"embedded": DIVERGE, "stdio": RIVAL, "server": RIVAL, "needed": RIVAL},
-    "loss": {"stdio": 'raftctl wait "commit>$WRITES"; touch forget', "server": DELETE, "application": DELETE},
+    "loss": {"built-in": DEL, "stdio": 'raftctl wait "commit>$WRITES"; touch forget', "server": DELETE,
+             "application": DELETE},
     "nothing": dict.fromkeys(KINDS[:-1], "true"),
 }
 
@@ -129,6 +133,8 @@ class Case:
             self.change = "faults"
 
         self.chaos = "chaos --faults none --for 10m" if plant == "loss" or judge == "chaos" else None
+        if (plant, kind) == ("loss", "built-in"):
+            self.chaos += " --clients 1"
         self.before = "raftctl call" if kind == "embedded" else "raftctl put colour blue"
         if kind in ("built-in", "embedded", "server"):
             self.before += " && raftctl backup early.backup"

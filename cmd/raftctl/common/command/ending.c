@@ -110,7 +110,12 @@ static void report_to_test(int code)
     bool has_complaint = code != EXIT_DONE && code == complaint.code;
     const struct judging_line line = judging_describe(program.argc, program.argv);
     mistakes_report(line.text, code, has_complaint ? complaint.text : nullptr);
-    test_log_end(line.text, code);
+
+    /* A line may be rejected before it begins. */
+    if (code != EXIT_DONE) {
+        test_log_begin(line.text);
+    }
+    test_log_end(code);
     judging_end(code);
 }
 

@@ -24,13 +24,14 @@ static struct {
     pid_t pid; /* of the command, and not of its workers; 0 = it has not begun */
     uint64_t begin_us;
     char path[PATH_MAX]; /* "" = it is not logged */
+    char line[256];
     char remarks[REMARKS_BYTES];
 } own;
 
-static struct raft_json *make_entry(const char *line)
+static struct raft_json *make_entry(void)
 {
     struct raft_json *entry = raft_json_object();
-    raft_json_add_string(entry, "line", line);
+    raft_json_add_string(entry, "line", own.line);
     raft_json_add_integer(entry, "pid", own.pid);
     raft_json_add_count(entry, "begin_us", own.begin_us);
     return entry;
@@ -54,19 +55,20 @@ static void append_entry(struct raft_json *entry)
 
 void test_log_begin(const char *line)
 {
+    if (own.pid != 0) {
+        return;
+    }
+
     own.pid = getpid();
+    raft_text_format(own.line, sizeof own.line, "%s", line);
     own.begin_us = raft_clock_read(CLOCK_REALTIME) / 1000;
     if (getenv(OMIT_VARIABLE) == nullptr && test_find_path(SUFFIX, own.path)) {
-        append_entry(make_entry(line));
+        append_entry(make_entry());
     }
 }
 
-void test_log_end(const char *line, int code)
+void test_log_end(int code)
 {
-    /* A line may be rejected before it begins. */
-    if (own.pid == 0 && code != EXIT_DONE) {
-        test_log_begin(line);
-    }
     if (own.pid != getpid() || own.path[0] == '\0') {
         return;
     }
@@ -74,7 +76,7 @@ void test_log_end(const char *line, int code)
     (void)fflush(test_log_remarks()); /* It fails if the remarks are cut. */
     raft_text_mark_cut(own.remarks, sizeof own.remarks - 1);
 
-    struct raft_json *entry = make_entry(line);
+    struct raft_json *entry = make_entry();
     raft_json_add_count(entry, "end_us", raft_clock_read(CLOCK_REALTIME) / 1000);
     raft_json_add_integer(entry, "exit", code);
     raft_json_add_string(entry, "remarks", own.remarks);

@@ -9,9 +9,9 @@
 
 #include "command/command.h"
 
-/* Enter the start and the end of this process's command line. */
+/* Enter the start and the end of this process's command line. Only the first start counts. */
 void test_log_begin(const char *line);
-void test_log_end(const char *line, int code);
+void test_log_end(int code);
 
 /* Leaves out the commands that begin from now on, in this process or its descendants. */
 void test_log_omit_rest(void);

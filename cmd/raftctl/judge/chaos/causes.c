@@ -10,7 +10,6 @@
 
 #include "base/text.h"
 #include "chaos/events.h"
-#include "chaos/random/disks.h"
 #include "rules/causes.h"
 #include "view/reading.h"
 
@@ -139,7 +138,7 @@ static void note_event(struct replay *replay, const struct raft_shm_event *event
 static uint32_t find_fault_clues(const struct chaos *chaos)
 {
     uint32_t clues = 0;
-    if (chaos_disks_has_cut(chaos)) {
+    if (chaos_has_cut_power(chaos)) {
         clues |= RAFT_ANSWER_POWER_CUT;
     }
     if (chaos->made[RAFT_FAULT_CRASH] > 0) {

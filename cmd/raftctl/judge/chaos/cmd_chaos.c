@@ -21,8 +21,8 @@
 #include "base/clock.h"
 #include "base/process.h"
 #include "chaos/absent_peers.h"
+#include "chaos/act.h"
 #include "chaos/clients/listed.h"
-#include "chaos/clients/lost_writes.h"
 #include "chaos/clients/recipe_test.h"
 #include "chaos/events.h"
 #include "chaos/final/finish.h"
@@ -32,9 +32,9 @@
 #include "chaos/planned/table.h"
 #include "chaos/random/apply.h"
 #include "chaos/random/disks.h"
-#include "chaos/run.h"
 #include "chaos/setup.h"
 #include "chaos/user_faults.h"
+#include "chaos/watch.h"
 #include "inject/disk_faults.h"
 #include "output/output_file.h"
 #include "spec/spec_faults.h"
@@ -141,7 +141,7 @@ static int run_faults(struct chaos *chaos, uint64_t for_ms)
     int code =
         (chaos->plan.disks & CHAOS_CUTS) != 0 ? chaos_act(chaos, "disk all sync") : EXIT_DONE;
 
-    while (code == EXIT_DONE && chaos->child.signal == 0 && chaos_now_ms(chaos) < for_ms) {
+    while (chaos_goes_on(chaos, code) && chaos_now_ms(chaos) < for_ms) {
         uint32_t changes = chaos->node_changes;
         uint64_t restarts = count_own_restarts(chaos->call->view);
         code = chaos_revive_nodes(chaos, false);
@@ -316,20 +316,34 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
         code = chaos_trial(chaos);
     }
 
+    struct chaos_writers *writers = &chaos->writers;
+    writers->is_passive = chaos_is_passive(chaos);
+    writers->begin_ms = raft_clock_ms();
+
+    bool has_writers = false;
     if (count > 0) {
         chaos->clients =
             chaos_clients_start(chaos->call, &chaos->before.nodes, recipe, chaos->app, count);
-        chaos_writes_start(chaos, for_ms);
-    } else if (recipe != nullptr && recipe->put.source != RAFT_RECIPE_NONE &&
-               !chaos_has_data(recipe)) {
-        chaos->puts.is_listed =
+        writers->clients = chaos->clients;
+        writers->begin_ms = chaos->clients->begin_ms;
+        has_writers = chaos->app != APP_BANK;
+    } else if (recipe != nullptr && chaos_can_put(chaos) && !chaos_has_data(recipe)) {
+        writers->is_listed =
             recipe->list.source != RAFT_RECIPE_NONE && !chaos->plays_only_situations;
-        if (chaos->puts.is_listed) {
+        if (writers->is_listed) {
             code = chaos_list_try(chaos);
+            writers->begin_ms = raft_clock_ms();
         }
-        chaos_puts_start(chaos->call, &chaos->before.nodes, &chaos->puts);
+        has_writers = true;
     } else if (chaos->kind == RAFT_KIND_EMBEDDED) {
-        chaos_puts_start_own(chaos->call, &chaos->puts);
+        static struct raft_spec spec; /* static because it is large */
+        must(call_spec(chaos->call, &spec));
+        writers->own_command = (struct raft_span){spec.write, strlen(spec.write)};
+        has_writers = spec.write[0] != 0;
+    }
+
+    if (has_writers) {
+        chaos_writers_start(chaos->call, writers, &chaos->before.nodes, for_ms);
     }
 
     chaos->begin_ms = raft_clock_ms(); /* Reserving the keys has waited for a disk sync. */
@@ -365,7 +379,7 @@ static int play(struct chaos *chaos, uint64_t for_ms)
     if (!has_limit) {
         uint64_t now_ms = chaos_now_ms(chaos);
         for_ms = MAX(for_ms, now_ms + RANDOM_MS_MIN);
-        chaos_writes_renew(chaos->writes, for_ms - now_ms);
+        chaos_writers_renew(&chaos->writers, for_ms - now_ms);
     }
     return run_faults(chaos, for_ms);
 }
@@ -421,8 +435,10 @@ static uint64_t find_age_ns(void)
 
 static int run_part(struct call *call, struct chaos_parts *parts)
 {
-    struct chaos chaos = {
-        .call = call, .had_faults = parts->had_faults, .had_responses = parts->had_responses};
+    struct chaos chaos = {.call = call,
+                          .had_faults = parts->had_faults,
+                          .had_responses = parts->had_responses,
+                          .writers.lock = PTHREAD_MUTEX_INITIALIZER};
     uint64_t for_ms = parts->left_ms;
     struct raft_fault_list list;
     read_options(&chaos, &list);
@@ -482,8 +498,7 @@ static int run_part(struct call *call, struct chaos_parts *parts)
     code = chaos_finish(&chaos, code == EXIT_DONE ? play(&chaos, for_ms) : code);
 
     parts->had_writes |= chaos_first_acked_ms(&chaos) != 0;
-    chaos_puts_stop(&chaos.puts);
-    chaos_writes_stop(&chaos.writes);
+    chaos_writers_finish(&chaos.writers);
     chaos_clients_stop(&chaos.clients);
     raft_view_checks_keep(&chaos.checks, call->shm);
     raft_view_checks_finish(&chaos.checks);
@@ -495,8 +510,8 @@ static int run_part(struct call *call, struct chaos_parts *parts)
     raft_json_free(&chaos.lost);
 
     parts->left_ms = MAX(for_ms - MIN(for_ms, chaos_now_ms(&chaos)), 1);
-    parts->had_faults = chaos.verdict.checks[CHAOS_CHECK_FAULTS].result == CHAOS_OK;
-    parts->had_responses = chaos.verdict.checks[CHAOS_CHECK_RESPONSES].result == CHAOS_OK;
+    parts->had_faults = chaos.verdict.checks[CHAOS_CHECK_FAULTS] == RAFT_LEDGER_PASSED;
+    parts->had_responses = chaos.verdict.checks[CHAOS_CHECK_RESPONSES] == RAFT_LEDGER_PASSED;
     parts->awaits_restore = code == EXIT_DONE && chaos_awaits_restore(&chaos);
     return code;
 }

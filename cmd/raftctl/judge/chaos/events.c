@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "chaos/random/disks.h"
 #include "notes/program.h"
 #include "raft/effect.h"
 #include "state/metering.h"
@@ -133,12 +132,15 @@ static bool begins_fault(const struct raft_shm_event *event)
 
 uint64_t chaos_first_acked_ms(const struct chaos *chaos)
 {
-    return chaos->clients != nullptr ? chaos->clients->first_acked_ms : chaos->puts.first_acked_ms;
+    uint64_t of_writers = chaos->writers.first_acked_ms;
+    uint64_t of_clients = chaos->clients != nullptr ? chaos->clients->first_acked_ms : 0;
+    return of_writers != 0 && of_clients != 0 ? MIN(of_writers, of_clients)
+                                              : MAX(of_writers, of_clients);
 }
 
 bool chaos_record_has_missed_fault(const struct chaos *chaos)
 {
-    if (!chaos_is_passive(chaos) || (chaos->clients == nullptr && !chaos->puts.is_listed)) {
+    if (!chaos_is_passive(chaos) || (chaos->clients == nullptr && !chaos->writers.is_listed)) {
         return false;
     }
 
@@ -207,7 +209,7 @@ static void count_situations(const struct chaos *chaos, uint64_t counts[RAFT_SIT
 
 static const char *explain_no_loss(const struct chaos *chaos)
 {
-    if (chaos_disks_has_cut(chaos)) {
+    if (chaos_has_cut_power(chaos)) {
         return COVERAGE_NO_LOSS;
     }
     if ((chaos->plan.disks & CHAOS_CUTS) != 0) {
@@ -260,7 +262,7 @@ struct coverage chaos_record_coverage(const struct chaos *chaos)
     if (!chaos_is_native(chaos)) {
         advice[RAFT_SITUATION_VOTE_PROBED] =
             coverage_explain_votes(chaos->call->view->nodes_count,
-                                   chaos->made[RAFT_FAULT_CRASH] > 0 || chaos_disks_has_cut(chaos));
+                                   chaos->made[RAFT_FAULT_CRASH] > 0 || chaos_has_cut_power(chaos));
     }
     return coverage;
 }

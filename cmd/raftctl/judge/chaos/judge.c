@@ -9,112 +9,99 @@
 #include "command/judging.h"
 #include "verdict/verdict.h"
 
-static const struct chaos_check_result passed = {.result = CHAOS_OK};
-static const struct chaos_check_result not_tried = {.result = CHAOS_NOT_TRIED};
-static const struct chaos_check_result lacking = {.result = CHAOS_NOT_TRIED, .is_required = true};
-static const struct chaos_check_result inconclusive = {.result = CHAOS_INCONCLUSIVE,
-                                                       .code = EXIT_INCONCLUSIVE};
-
-static struct chaos_check_result failed(int code)
+static enum raft_ledger_mark doubt_if(bool is_in_doubt)
 {
-    return (struct chaos_check_result){.result = CHAOS_FAILED, .code = code};
+    return is_in_doubt ? RAFT_LEDGER_UNKNOWN : RAFT_LEDGER_PASSED;
 }
 
-static struct chaos_check_result judge_safety(const struct chaos *chaos, int code)
+static enum raft_ledger_mark judge_safety(const struct chaos *chaos, int code)
 {
     if (code == EXIT_VIOLATED) {
-        return failed(code);
+        return RAFT_LEDGER_VIOLATION;
     }
     if (check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN || check_has_doubt(&chaos->checks)) {
-        return inconclusive;
+        return RAFT_LEDGER_UNKNOWN;
     }
-    return check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED ? not_tried : passed;
+    return check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED ? RAFT_LEDGER_NOTE
+                                                              : RAFT_LEDGER_PASSED;
 }
 
-static struct chaos_check_result judge_processes(const struct chaos *chaos, int code)
+static enum raft_ledger_mark judge_processes(const struct chaos *chaos, int code)
 {
     if (code == EXIT_NODE_DIED) {
-        return failed(code);
+        return RAFT_LEDGER_CRASH;
     }
-    return chaos->period.ledger.is_incomplete ? inconclusive : passed;
+    return doubt_if(chaos->period.ledger.is_incomplete);
 }
 
-static struct chaos_check_result judge_commands(int code)
+static enum raft_ledger_mark judge_commands(int code)
 {
     bool is_finding = code == EXIT_VIOLATED || code == EXIT_NODE_DIED || code == EXIT_NOT_LIVE ||
                       code == EXIT_INCONCLUSIVE;
-    return code == EXIT_DONE || is_finding ? passed : failed(code);
+    return code == EXIT_DONE || is_finding ? RAFT_LEDGER_PASSED : RAFT_LEDGER_FAILED;
 }
 
-static struct chaos_check_result judge_recovery(const struct chaos *chaos, int code)
+static enum raft_ledger_mark judge_recovery(const struct chaos *chaos, int code)
 {
     if (code == EXIT_NOT_LIVE) {
-        return failed(code);
+        return RAFT_LEDGER_FAILED;
     }
     if (code == EXIT_INCONCLUSIVE) {
-        return inconclusive;
+        return RAFT_LEDGER_UNKNOWN;
     }
 
     if (chaos->ends_early && !chaos->has_recovered) {
-        return not_tried;
+        return RAFT_LEDGER_NOTE;
     }
 
     bool is_skipped = chaos->plays_only_situations || chaos_rows_count(chaos, CHAOS_FAILED) > 0;
-    return code != EXIT_DONE || is_skipped ? not_tried : passed;
+    return code != EXIT_DONE || is_skipped ? RAFT_LEDGER_NOTE : RAFT_LEDGER_PASSED;
 }
 
-static struct chaos_check_result judge_completion(int signal)
-{
-    if (signal == 0) {
-        return passed;
-    }
-    return (struct chaos_check_result){.result = CHAOS_INCONCLUSIVE, .code = EXIT_SIGNAL + signal};
-}
-
-static struct chaos_check_result judge_read_back(const struct chaos *chaos)
+static enum raft_ledger_mark judge_read_back(const struct chaos *chaos)
 {
     struct chaos_doubt doubt;
     if (chaos_writes_find_doubt(chaos, &chaos->acked, &doubt)) {
-        return inconclusive;
+        return RAFT_LEDGER_UNKNOWN;
     }
-    return chaos->acked.kept > 0 ? passed : not_tried;
+    return chaos->acked.kept > 0 ? RAFT_LEDGER_PASSED : RAFT_LEDGER_NOTE;
 }
 
 /* A situation that finds a broken rule or a dead node also fails an earlier check. */
-static struct chaos_check_result judge_situations(const struct chaos *chaos)
+static enum raft_ledger_mark judge_situations(const struct chaos *chaos)
 {
     if (chaos_rows_count(chaos, CHAOS_FAILED) > 0) {
-        return failed(EXIT_NOT_LIVE);
+        return RAFT_LEDGER_FAILED;
     }
     if (chaos_rows_count(chaos, CHAOS_INCONCLUSIVE) > 0) {
-        return inconclusive;
+        return RAFT_LEDGER_UNKNOWN;
     }
     if (chaos_rows_count(chaos, CHAOS_OK) > 0) {
-        return passed;
+        return RAFT_LEDGER_PASSED;
     }
-    return chaos->plays_only_situations ? lacking : not_tried;
+    return chaos->plays_only_situations ? RAFT_LEDGER_UNKNOWN : RAFT_LEDGER_NOTE;
 }
 
-static struct chaos_check_result judge_faults(const struct chaos *chaos)
+static enum raft_ledger_mark judge_faults(const struct chaos *chaos)
 {
     if (chaos_count_faults(chaos) > 0 || chaos->had_faults) {
-        return passed;
+        return RAFT_LEDGER_PASSED;
     }
 
     bool is_due = chaos->ends_early && !chaos_is_passive(chaos) && !chaos_awaits_restore(chaos);
-    return is_due ? lacking : not_tried;
+    return is_due ? RAFT_LEDGER_UNKNOWN : RAFT_LEDGER_NOTE;
 }
 
-static struct chaos_check_result judge_responses(const struct chaos *chaos)
+static enum raft_ledger_mark judge_responses(const struct chaos *chaos)
 {
     const uint64_t *answered = chaos->answered;
     uint64_t count =
         answered[RAFT_HISTORY_GET] + answered[RAFT_HISTORY_PUT] + answered[RAFT_HISTORY_CAS];
     if (count >= CHAOS_ANSWERS_ENOUGH || chaos->had_responses) {
-        return passed;
+        return RAFT_LEDGER_PASSED;
     }
     if (chaos->plays_only_situations) {
-        return not_tried;
+        return RAFT_LEDGER_NOTE;
     }
 
     /* If no rule of Raft can be checked on a server, its responses are the only evidence. An
@@ -122,35 +109,17 @@ static struct chaos_check_result judge_responses(const struct chaos *chaos)
     bool is_only_evidence = chaos_runs_servers(chaos) &&
                             check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED &&
                             (chaos_has_votes(chaos) || chaos->clients != nullptr);
-    return is_only_evidence ? lacking : not_tried;
+    return is_only_evidence ? RAFT_LEDGER_UNKNOWN : RAFT_LEDGER_NOTE;
 }
 
-static enum raft_ledger_mark choose_mark(const struct chaos_check_result *check)
-{
-    if (check->result == CHAOS_OK) {
-        return RAFT_LEDGER_PASSED;
-    }
-    if (check->result == CHAOS_NOT_TRIED && !check->is_required) {
-        return RAFT_LEDGER_NOTE;
-    }
-    if (check->result != CHAOS_FAILED) {
-        return RAFT_LEDGER_UNKNOWN;
-    }
-
-    if (check->code == EXIT_VIOLATED) {
-        return RAFT_LEDGER_VIOLATION;
-    }
-    return check->code == EXIT_NODE_DIED ? RAFT_LEDGER_CRASH : RAFT_LEDGER_FAILED;
-}
-
-static void decide(struct chaos *chaos, struct chaos_verdict *verdict)
+static void decide(struct chaos *chaos, int code, int signal, struct chaos_verdict *verdict)
 {
     struct period *period = &chaos->period;
     size_t first = period->ledger.count;
     for (enum chaos_check i = 0; i < CHAOS_CHECKS; i++) {
+        uint32_t failure_code = i == CHAOS_CHECK_COMMANDS ? (uint32_t)code : EXIT_NOT_LIVE;
         raft_ledger_add(&period->ledger,
-                        &(struct raft_ledger_line){.mark = choose_mark(&verdict->checks[i]),
-                                                   .number = (uint32_t)verdict->checks[i].code});
+                        &(struct raft_ledger_line){verdict->checks[i], .number = failure_code});
     }
 
     const struct raft_ledger_verdict *judged = period_judge(period, RAFT_LEDGER_AT_END);
@@ -163,7 +132,7 @@ static void decide(struct chaos *chaos, struct chaos_verdict *verdict)
     }
 
     if (verdict->reason == CHAOS_CHECK_COMPLETION) {
-        verdict->code = verdict->checks[CHAOS_CHECK_COMPLETION].code;
+        verdict->code = EXIT_SIGNAL + signal;
     }
 
     /* A node may have crashed since the last look. */
@@ -179,15 +148,15 @@ struct chaos_verdict chaos_judge_run(struct chaos *chaos, int code, int signal)
                    [CHAOS_CHECK_PROCESSES] = judge_processes(chaos, code),
                    [CHAOS_CHECK_COMMANDS] = judge_commands(code),
                    [CHAOS_CHECK_RECOVERY] = judge_recovery(chaos, code),
-                   [CHAOS_CHECK_BALANCE] = chaos->has_surplus ? inconclusive : passed,
-                   [CHAOS_CHECK_COMPLETION] = judge_completion(signal),
+                   [CHAOS_CHECK_BALANCE] = doubt_if(chaos->has_surplus),
+                   [CHAOS_CHECK_COMPLETION] = doubt_if(signal != 0),
                    [CHAOS_CHECK_READ_BACK] = judge_read_back(chaos),
-                   [CHAOS_CHECK_VALUES] = chaos->doubted.node != 0 ? inconclusive : passed,
+                   [CHAOS_CHECK_VALUES] = doubt_if(chaos->doubted.node != 0),
                    [CHAOS_CHECK_SITUATIONS] = judge_situations(chaos),
                    [CHAOS_CHECK_FAULTS] = judge_faults(chaos),
-                   [CHAOS_CHECK_COVERAGE] = chaos->has_missed_fault ? inconclusive : passed,
+                   [CHAOS_CHECK_COVERAGE] = doubt_if(chaos->has_missed_fault),
                    [CHAOS_CHECK_RESPONSES] = judge_responses(chaos)}};
-    decide(chaos, &verdict);
+    decide(chaos, code, signal, &verdict);
     return verdict;
 }
 
@@ -205,7 +174,7 @@ bool chaos_has_violation_after_edit(const struct chaos *chaos)
 static bool lacks_only_safety(const struct chaos *chaos)
 {
     for (enum chaos_check i = CHAOS_CHECK_SAFETY + 1; i < CHAOS_CHECKS; i++) {
-        if (raft_ledger_is_problem(choose_mark(&chaos->verdict.checks[i]))) {
+        if (raft_ledger_is_problem(chaos->verdict.checks[i])) {
             return false;
         }
     }

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
- * Tests whether the nodes show one leader, and describes what they show instead.
+ * Tests whether the nodes show one leader.
  */
 #include "chaos/leader.h"
 
-#include <inttypes.h>
-
 #include "chaos/user_faults.h"
 #include "chaos/waiting.h"
-#include "shm/cause.h"
+#include "chaos/watch.h"
 
 bool chaos_has_rivals(const struct chaos *chaos)
 {
@@ -25,42 +23,6 @@ bool chaos_has_rivals(const struct chaos *chaos)
 bool chaos_has_one_leader(const struct chaos *chaos)
 {
     return chaos->call->view->leader != 0 && !chaos_has_rivals(chaos);
-}
-
-raft_term chaos_term_of(const struct chaos *chaos, raft_id id)
-{
-    const struct raft_view_node *node = raft_view_find(chaos->call->view, id);
-
-    /* The bit RAFT_SHM_LOOSE_TERM must be clear too: such a term may be an earlier one. */
-    bool is_known = node != nullptr && raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
-    return is_known ? node->node.term : 0;
-}
-
-void chaos_describe_nodes(const struct chaos *chaos, uint64_t slots, char *text, size_t bytes)
-{
-    const struct raft_view *view = chaos->call->view;
-    text[0] = 0;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        if ((slots >> node->slot & 1) == 0) {
-            continue;
-        }
-
-        raft_text_join(text, bytes, ", ", "n%u ", node->id);
-        if (!raft_view_is_up(node)) {
-            append(text, bytes, "is %s", raft_shm_process_name(node->process));
-            continue;
-        }
-        if (!raft_view_is_current(node) || !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
-            append(text, bytes, "shows no role");
-            continue;
-        }
-
-        append(text, bytes, "is %s", raft_role_name((enum raft_role)node->node.role));
-        if (chaos_term_of(chaos, node->id) != 0) {
-            append(text, bytes, " in term %" PRIu64, node->node.term);
-        }
-    }
 }
 
 int chaos_doubt_rivals(const struct chaos *chaos)
@@ -91,7 +53,7 @@ int chaos_outwait_rivals(struct chaos *chaos, uint64_t ms)
     struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a former leader to step down");
     int code = EXIT_DONE;
 
-    while (code == EXIT_DONE && chaos->child.signal == 0 && may_have_rivals(chaos)) {
+    while (chaos_goes_on(chaos, code) && may_have_rivals(chaos)) {
         uint64_t now_ms = chaos_now_ms(chaos);
         if (now_ms >= end_ms) {
             break;
@@ -113,7 +75,7 @@ int chaos_demand_one_leader(struct chaos *chaos)
     }
 
     int code = chaos_outwait_rivals(chaos, chaos_leader_patience_ms(chaos));
-    if (code != EXIT_DONE || chaos->child.signal != 0) {
+    if (!chaos_goes_on(chaos, code)) {
         return code;
     }
     return chaos_has_rivals(chaos) ? chaos_doubt_rivals(chaos) : EXIT_DONE;

@@ -11,8 +11,6 @@
 #define CHAOS_RIVALS_ADVICE                                                                        \
     "either a former leader does not step down, or the probe's role rule misses the change"
 
-enum { CHAOS_STATES_BYTES = 200 };
-
 /* Whether several servers show the role leader. Their roles may be old, so this proves no mistake.
  * For other kinds of nodes it returns false: their rules report a leader that does not step down.
  */
@@ -20,12 +18,6 @@ bool chaos_has_rivals(const struct chaos *chaos);
 
 /* Whether a majority follows a leader, and no other server claims to lead. */
 bool chaos_has_one_leader(const struct chaos *chaos);
-
-/* Returns the term that a node certainly has; 0 = not known. */
-raft_term chaos_term_of(const struct chaos *chaos, raft_id id);
-
-/* Writes what the nodes in these slots show: "n1 is candidate in term 7, n3 is paused". */
-void chaos_describe_nodes(const struct chaos *chaos, uint64_t slots, char *text, size_t bytes);
 
 /* Complains that several servers claim to lead. Returns EXIT_INCONCLUSIVE. */
 int chaos_doubt_rivals(const struct chaos *chaos);

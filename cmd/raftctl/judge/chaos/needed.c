@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "chaos/act.h"
 #include "project/needs.h"
 
 enum { LINE_BYTES = 512 };
@@ -150,12 +151,10 @@ static int revive(struct chaos *chaos, bool is_all, bool is_killed)
     }
 
     char target[LINE_BYTES] = "";
-    char line[LINE_BYTES + 8];
     chaos_needed_name(chaos, due, target, sizeof target);
-    raft_text_format(line, sizeof line, "%s %s", is_killed ? "start" : "resume", target);
 
-    int code = chaos_act(chaos, line);
-    if (code == EXIT_DONE && chaos->child.signal == 0) {
+    int code = chaos_act(chaos, "%s %s", is_killed ? "start" : "resume", target);
+    if (chaos_goes_on(chaos, code)) {
         chaos->own.needed &= ~due;
         undo_guard_update(chaos->guard_file, &chaos->own);
     }

@@ -191,7 +191,7 @@ static void report_listed_writes(const struct chaos *chaos, struct raft_json *js
     static const char *const keys[] = {"checked", "kept", "lost", "unread", "duplicated"};
     const struct read_back_counts *acked = &chaos->acked;
     uint64_t checked = acked->kept + acked->lost;
-    uint64_t unread = chaos->puts.acked - checked; /* The run may have ended before the list. */
+    uint64_t unread = chaos->writers.count - checked; /* The run may have ended before the list. */
 
     const uint64_t counts[] = {checked, acked->kept, acked->lost, unread, chaos->list.duplicated};
     report_counts(chaos, raft_json_add_object(json, "writes"),
@@ -278,7 +278,7 @@ static void report_answers(const struct chaos *chaos, int code, struct raft_json
 
     /* If only one node is behind, the requests have worked. */
     struct raft_json *last = raft_json_add_object(json, "last_requests");
-    if (chaos->verdict.checks[CHAOS_CHECK_RECOVERY].result == CHAOS_FAILED && chaos->behind == 0) {
+    if (chaos->verdict.checks[CHAOS_CHECK_RECOVERY] == RAFT_LEDGER_FAILED && chaos->behind == 0) {
         report_last_requests(chaos, last);
         report_unreadable_key(chaos, json);
     }
@@ -400,7 +400,7 @@ static bool has_unsent_command(const struct chaos *chaos)
         return false;
     }
 
-    return chaos->puts.own_command[0] == 0 && call_spec(chaos->call, &spec) == EXIT_DONE &&
+    return chaos->writers.own_command.bytes == 0 && call_spec(chaos->call, &spec) == EXIT_DONE &&
            spec.write[0] != 0;
 }
 
@@ -443,7 +443,7 @@ void chaos_report(struct chaos *chaos)
         print_checks(chaos);
     }
     chaos_rows_report(chaos, json);
-    if (chaos_runs_servers(chaos) && !chaos_has_data(chaos->recipe) && !chaos->puts.is_listed) {
+    if (chaos_runs_servers(chaos) && !chaos_has_data(chaos->recipe) && !chaos->writers.is_listed) {
         raft_json_add_string(not_checked, "log", "the recipe lacks put or get");
     }
 
@@ -464,19 +464,19 @@ void chaos_report(struct chaos *chaos)
         report_answers(chaos, code, json);
     } else if (chaos->kind == RAFT_KIND_EMBEDDED && chaos->recipe == nullptr) {
         char text[96] = "no commands were sent (use up --write COMMAND to send some)";
-        if (chaos->puts.is_used) {
+        if (chaos_writers_are_used(&chaos->writers)) {
             raft_text_format(text, sizeof text,
                              "raftctl does not know the app; %" PRIu64
                              " commands were acknowledged",
-                             chaos->puts.acked);
+                             chaos->writers.count);
         }
         report_fact(chaos, not_checked, "not checked:", "answers", text);
-    } else if (chaos->puts.is_listed) {
+    } else if (chaos->writers.is_listed) {
         report_listed_writes(chaos, json);
-    } else if (chaos->puts.is_used) {
+    } else if (chaos_writers_are_used(&chaos->writers)) {
         char text[96] = "";
         append(text, sizeof text, "the recipe has no get; %" PRIu64 " writes were acknowledged",
-               chaos->puts.acked);
+               chaos->writers.count);
         report_fact(chaos, not_checked, "not checked:", "answers", text);
     } else {
         report_fact(chaos, not_checked, "not checked:", "answers",

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
- * The state of a run of `chaos`, and what all its phases use: times, commands and checks. The nodes
+ * The state of a run of `chaos`, and what all its phases use: counts and times. The nodes
  * are built-in, a user's program, or a server such as etcd, which has a recipe (spec/recipe.h).
  */
 #ifndef RAFTCTL_CHAOS_RUN_H
 #define RAFTCTL_CHAOS_RUN_H
 
 #include "chaos/clients/threads.h"
-#include "chaos/clients/write_only.h"
+#include "chaos/clients/writers.h"
 #include "chaos/random/draw.h"
 #include "chaos/verdict.h"
 #include "coverage/coverage.h"
@@ -22,6 +22,7 @@
 
 enum { CHAOS_PATIENCE_MS = 60 * 1000 }; /* the least default of --timeout */
 
+enum { CHAOS_ANSWER_MS = 1000 };    /* A request gets this time and two election timeouts. */
 enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* Fewer answers are too few for a verdict. */
 enum { CHAOS_USER_FAULT_BYTES = 320 };
 
@@ -29,6 +30,14 @@ enum { CHAOS_SITUATIONS = 11, CHAOS_LEASE_SITUATIONS = 2 }; /* of a Raft, and of
 
 /* In chaos->child.signal: another command has asked for the verdict (waiting/read_request.h). */
 enum { CHAOS_REQUESTED = -1 };
+
+enum chaos_result {
+    CHAOS_OPEN,
+    CHAOS_OK,
+    CHAOS_FAILED,      /* a rule was broken, or a connected majority stalled for too long */
+    CHAOS_NOT_TRIED,   /* the test could not be set up, or its result cannot be seen */
+    CHAOS_INCONCLUSIVE /* a wrong response or a stall was seen, but proves nothing */
+};
 
 /* The result of a planned situation (planned/table.h). */
 struct chaos_row {
@@ -52,7 +61,7 @@ struct chaos {
     struct call *call;
     enum raft_kind kind;         /* of the nodes; never RAFT_KIND_CONNECTED */
     struct undo_baseline before; /* its `nodes` take part in the run */
-    struct undo_baseline own;    /* see own_faults.h */
+    struct undo_baseline own;    /* see act.h */
     struct raft_process guard;   /* undoes the faults if this process dies */
     int guard_file;              /* see undo_guard_start() */
     struct read_listener listener;
@@ -62,11 +71,10 @@ struct chaos {
     struct period period;
     struct chaos_needed *needed;   /* nullptr = the cluster is no application (needed.h) */
     struct chaos_clients *clients; /* nullptr = the cluster needs none */
-    struct chaos_writes *writes;   /* nullptr = no keys are written only once */
-    struct chaos_puts puts;
+    struct chaos_writers writers;
     struct chaos_list list;
     enum app_kind app;
-    struct read_back_counts acked; /* the keys of `writes`, after they were read */
+    struct read_back_counts acked; /* the keys of `writers`, after they were read */
     uint64_t unproven;             /* the nodes that were not seen to catch up, as in `readers` */
     raft_id behind;                /* a node that does not catch up; 0 = none */
     bool has_surplus;              /* see struct chaos_bank */
@@ -157,6 +165,18 @@ static inline bool chaos_has_votes(const struct chaos *chaos)
     return raft_kind_has_votes(chaos->kind);
 }
 
+/* Returns whether a step has returned this exit code without ending the run. */
+static inline bool chaos_goes_on(const struct chaos *chaos, int code)
+{
+    return code == EXIT_DONE && chaos->child.signal == 0;
+}
+
+/* Returns the node at this position of before.nodes; nullptr = it has just been removed. */
+static inline const struct raft_view_node *chaos_node(const struct chaos *chaos, uint32_t position)
+{
+    return raft_view_find(chaos->call->view, chaos->before.nodes.ids[position]);
+}
+
 static inline uint32_t chaos_count_situations(const struct chaos *chaos)
 {
     return chaos_has_votes(chaos) ? CHAOS_SITUATIONS : CHAOS_LEASE_SITUATIONS;
@@ -176,9 +196,17 @@ static inline bool chaos_awaits_restore(const struct chaos *chaos)
 
 uint64_t chaos_count_faults(const struct chaos *chaos);   /* that were made so far */
 uint64_t chaos_count_restarts(const struct chaos *chaos); /* crashes and power cuts so far */
+bool chaos_has_cut_power(const struct chaos *chaos);      /* with or without torn writes */
 
-bool chaos_takes_part(const struct chaos *chaos, raft_id id); /* It is in before.nodes. */
-bool chaos_has_own_fault(const struct chaos *chaos);          /* own_fault is still in force */
+/* These return sets, in which bit i is before.nodes.ids[i]: that of one node, which is empty if it
+ * takes no part in the run, and that of the nodes which the run has killed or paused. */
+uint64_t chaos_node_bit(const struct chaos *chaos, raft_id id);
+uint64_t chaos_find_halted(const struct chaos *chaos);
+
+bool chaos_has_own_fault(const struct chaos *chaos); /* own_fault is still in force */
+
+/* Returns the term that a node certainly has; 0 = not known. */
+raft_term chaos_term_of(const struct chaos *chaos, raft_id id);
 
 bool chaos_is_halted_member(const struct raft_view_node *node); /* paused or down */
 
@@ -187,8 +215,6 @@ bool chaos_is_halted_member(const struct raft_view_node *node); /* paused or dow
 const char *chaos_name_cluster(const struct chaos *chaos);
 
 uint64_t chaos_now_ms(const struct chaos *chaos); /* since the run began */
-/* Returns the raft_clock_ms() from which the times of the clients' answers count. */
-uint64_t chaos_clients_begin_ms(const struct chaos *chaos);
 /* Converts an earlier raft_clock_ms() to the time of the events. */
 uint64_t chaos_wall_ns(const struct chaos *chaos, uint64_t clock_ms);
 /* Returns the election timeout in real time. It is longer if the cluster's clock is slow. */
@@ -204,34 +230,10 @@ void chaos_announce_patience(struct chaos *chaos);
 /* Returns a shorter time, in which a working cluster normally recovers. */
 uint64_t chaos_recovery_ms(const struct chaos *chaos);
 
-/* Runs a command and prints it. */
-int chaos_act(struct chaos *chaos, const char *text);
-/* Its two parts. */
-void chaos_print_step(const struct chaos *chaos, const char *text);
-int chaos_run_step(struct chaos *chaos, const char *text);
-/* The same for a command that makes a fault. Counts the fault if the command succeeds. */
-int chaos_make(struct chaos *chaos, const struct raft_fault_line *line);
 /* Calls `change` under the lock of the clients, if there are clients. */
 void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers *answers));
 
-/* Fails the run for what a client has seen, `ms` after the clients' start. `words` is the rule. */
-void chaos_accuse(struct chaos *chaos, const char *text, const char *words, const char *causes,
-                  uint64_t ms);
-
-/* The run of an application goes on after a wrong answer, to count its lost writes. At the end,
- * this fails it for that answer if no write was lost. Returns the exit code that replaces `code`.
- */
-int chaos_judge_deferred(struct chaos *chaos, int code);
-
 /* Returns why the rest of a run is left out: for this exit code, or for a signal if it is 0. */
 const char *chaos_explain_end(int code);
-
-/* Complains of the crashes and violations in the run's period. Returns an exit code. */
-int chaos_read_period(struct chaos *chaos);
-/* Waits briefly, and runs all checks. Returns an exit code. */
-int chaos_watch(struct chaos *chaos);
-
-/* Returns EXIT_INCONCLUSIVE if the healed cluster is frozen. Warns of an earlier freeze, once. */
-int chaos_look_for_freeze(struct chaos *chaos);
 
 #endif

@@ -13,7 +13,6 @@
 #include "chaos/clients/lost_writes.h"
 #include "chaos/judge.h"
 #include "chaos/planned/rows.h"
-#include "chaos/random/disks.h"
 #include "chaos/setup.h"
 #include "project/lab.h"
 #include "view/traffic.h"
@@ -29,7 +28,7 @@ bool chaos_has_found_nothing(const struct chaos *chaos)
 bool chaos_has_few_answers(const struct chaos *chaos)
 {
     return chaos_has_found_nothing(chaos) && chaos->clients != nullptr &&
-           chaos->verdict.checks[CHAOS_CHECK_RESPONSES].result == CHAOS_NOT_TRIED;
+           chaos->verdict.checks[CHAOS_CHECK_RESPONSES] != RAFT_LEDGER_PASSED;
 }
 
 /* Names all that was not checked in one line. */
@@ -180,14 +179,14 @@ static const char *name_verdict(const struct chaos *chaos)
 /* Returns what the last tests have shown of the cluster. */
 static const char *name_proof(const struct chaos *chaos)
 {
-    bool has_listed_writes = chaos->puts.is_listed && chaos->acked.kept > 0;
+    bool has_listed_writes = chaos->writers.is_listed && chaos->acked.kept > 0;
     if (chaos->clients == nullptr && !has_listed_writes) {
         return "has a leader";
     }
 
     /* Only a restart shows that the data is stored. */
     bool may_kill = !chaos->lacks_files && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
-    if (chaos->ends_early || (!may_kill && !chaos_disks_has_cut(chaos))) {
+    if (chaos->ends_early || (!may_kill && !chaos_has_cut_power(chaos))) {
         return "accepts writes";
     }
 
@@ -234,7 +233,9 @@ static void print_how_to_test_log(const struct chaos *chaos, const char *indent)
 static void print_limits(const struct chaos *chaos)
 {
     if (chaos->clients != nullptr && !judges_reads(chaos)) {
-        printf("; reads were not judged");
+        uint64_t others = chaos->answered[RAFT_HISTORY_PUT] + chaos->answered[RAFT_HISTORY_CAS];
+        printf("; reads were not judged; %" PRIu64 " write%s to reused keys could not be checked",
+               others, raft_plural(others));
     }
     if (chaos->acked.unread > 0) {
         printf("; %" PRIu64 " of the acknowledged writes could not be read", chaos->acked.unread);
@@ -309,7 +310,7 @@ static void name_untried_situations(const struct chaos *chaos)
 static void print_passed(const struct chaos *chaos)
 {
     printf("%s", name_verdict(chaos));
-    if (chaos->verdict.checks[CHAOS_CHECK_RECOVERY].result == CHAOS_OK) {
+    if (chaos->verdict.checks[CHAOS_CHECK_RECOVERY] == RAFT_LEDGER_PASSED) {
         printf(", and the %s %s", chaos_name_cluster(chaos), name_proof(chaos));
     } else {
         printf("; recovery was not tested");
@@ -384,7 +385,7 @@ static void repeat_inconclusive_rows(const struct chaos *chaos)
 
 static bool is_inconclusive(const struct chaos *chaos, enum chaos_check check)
 {
-    return chaos->verdict.checks[check].result == CHAOS_INCONCLUSIVE;
+    return chaos->verdict.checks[check] == RAFT_LEDGER_UNKNOWN;
 }
 
 static void print_unknown_safety(const struct chaos *chaos)
@@ -427,7 +428,7 @@ static void print_doubts(const struct chaos *chaos)
                "error, add a \"refused\" rule that matches it to the recipe's get step\n",
                chaos->doubted.result);
     }
-    if (is_inconclusive(chaos, CHAOS_CHECK_SITUATIONS)) {
+    if (chaos_rows_count(chaos, CHAOS_INCONCLUSIVE) > 0) {
         print_count_of_rows(chaos, "INCONCLUSIVE", CHAOS_INCONCLUSIVE);
     }
     if (is_inconclusive(chaos, CHAOS_CHECK_COVERAGE)) {
@@ -466,7 +467,7 @@ void chaos_print_verdict(const struct chaos *chaos, const struct raft_json *repo
 
 static void print_inconclusive_situations(const struct chaos *chaos)
 {
-    if (chaos->verdict.checks[CHAOS_CHECK_SITUATIONS].result == CHAOS_NOT_TRIED) {
+    if (chaos_rows_count(chaos, CHAOS_INCONCLUSIVE) + chaos_rows_count(chaos, CHAOS_OK) == 0) {
         printf("INCONCLUSIVE: no situation was tried\n");
     } else {
         print_doubts(chaos);

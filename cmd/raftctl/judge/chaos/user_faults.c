@@ -20,23 +20,13 @@ static bool is_halted(uint64_t process)
            process == RAFT_SHM_PROCESS_DOWN;
 }
 
-static bool is_halted_by_run(const struct chaos *chaos, raft_id id)
-{
-    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        if (chaos->before.nodes.ids[i] == id) {
-            return chaos->nodes[i].until_ms != 0;
-        }
-    }
-    return false;
-}
-
 static bool find_node(const struct chaos *chaos, char *text)
 {
     const struct raft_view *view = chaos->call->view;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         /* A node that takes no part in the run is no fault while the others are a quorum. */
         const struct raft_view_node *node = &view->nodes[i];
-        if (!chaos_takes_part(chaos, node->id) && view->has_quorum) {
+        if (chaos_node_bit(chaos, node->id) == 0 && view->has_quorum) {
             continue;
         }
 
@@ -44,7 +34,8 @@ static bool find_node(const struct chaos *chaos, char *text)
             append(text, CHAOS_USER_FAULT_BYTES, CHAOS_FROZEN, node->id);
             return true;
         }
-        if (is_halted(node->process) && !is_halted_by_run(chaos, node->id)) {
+        if (is_halted(node->process) &&
+            (chaos_find_halted(chaos) & chaos_node_bit(chaos, node->id)) == 0) {
             append(text, CHAOS_USER_FAULT_BYTES,
                    "n%u is %s, which this run did not cause%s (undo that with raftctl %s n%u)",
                    node->id, raft_shm_process_name(node->process),
@@ -251,7 +242,7 @@ static bool is_mild(const struct raft_view *view, uint64_t id)
 static bool may_stall(const struct chaos *chaos, const struct raft_shm_event *event)
 {
     if (event->type == RAFT_SHM_EVENT_PROCESS) {
-        return is_halted(event->process.state) && chaos_takes_part(chaos, event->node);
+        return is_halted(event->process.state) && chaos_node_bit(chaos, event->node) != 0;
     }
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         return event->fault.is_made && !event->fault.is_of_clients &&

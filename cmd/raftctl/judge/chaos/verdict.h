@@ -6,13 +6,7 @@
 #ifndef RAFTCTL_CHAOS_VERDICT_H
 #define RAFTCTL_CHAOS_VERDICT_H
 
-enum chaos_result {
-    CHAOS_OPEN,
-    CHAOS_OK,
-    CHAOS_FAILED,      /* a rule was broken, or a connected majority stalled for too long */
-    CHAOS_NOT_TRIED,   /* the test could not be set up, or its result cannot be seen */
-    CHAOS_INCONCLUSIVE /* a wrong response or a stall was seen, but proves nothing */
-};
+#include "ledger/ledger.h"
 
 /* What a run checks. Of two checks with the same result, the earlier one decides. */
 enum chaos_check {
@@ -31,14 +25,8 @@ enum chaos_check {
     CHAOS_CHECKS
 };
 
-struct chaos_check_result {
-    enum chaos_result result;
-    int code;         /* the exit code if it has failed or is inconclusive */
-    bool is_required; /* the run cannot pass without trying it */
-};
-
 struct chaos_verdict {
-    struct chaos_check_result checks[CHAOS_CHECKS];
+    enum raft_ledger_mark checks[CHAOS_CHECKS]; /* NOTE = not tried, which fails nothing */
     int code;
     enum chaos_check reason; /* the check that decided; CHAOS_CHECKS for a pass */
 };

@@ -8,6 +8,11 @@
 
 #include "chaos/run.h"
 
+enum { CHAOS_STATES_BYTES = 200 };
+
+/* Writes what the nodes in these slots show: "n1 is candidate in term 7, n3 is paused". */
+void chaos_describe_nodes(const struct chaos *chaos, uint64_t slots, char *text, size_t bytes);
+
 struct chaos_waiting {
     const char *awaited; /* completes "still waiting for" */
     uint64_t next_ms;    /* chaos_now_ms() of the next notice */

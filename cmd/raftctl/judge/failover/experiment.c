@@ -85,11 +85,12 @@ static void check_writes(struct experiment *run)
         raft_acked_describe(&run->writer.acked, text, sizeof text);
         failover_show_progress(run, "");
         fprintf(stderr, "%s%s\n", run->label, text);
-        run->code = EXIT_VIOLATED;
+        raft_ledger_add(&run->period.ledger,
+                        &(struct raft_ledger_line){.mark = RAFT_LEDGER_VIOLATION});
     }
 }
 
-/* A crash or a violation ends the experiment, and explains any other error except a lost write. */
+/* A crash or a violation ends the experiment, and explains any other error. */
 static void judge(struct experiment *run)
 {
     const struct raft_ledger_verdict *verdict = period_judge(&run->period, RAFT_LEDGER_SO_FAR);
@@ -99,9 +100,7 @@ static void judge(struct experiment *run)
 
     failover_show_progress(run, "");
     period_print(&run->period, run->call);
-    if (run->code != EXIT_VIOLATED) {
-        run->code = judging_exit_code(verdict);
-    }
+    run->code = judging_exit_code(verdict);
 }
 
 static void begin(struct experiment *run)

@@ -14,7 +14,7 @@
 #include "data/client_request.h"
 #include "data/workload.h"
 
-enum { PERIOD_MS = 10, ANSWER_MS = 5000, COMMAND_BYTES = 1100, NUMBER_BYTES = 24 };
+enum { PERIOD_MS = 10, ANSWER_MS = 5000 };
 enum { HELD_ANSWER_MS = 50, FIRST_COMMIT_WRITES = 4 };
 
 void failover_writer_open(struct call *call, struct failover_writer *writer, uint32_t limit_ms)
@@ -46,9 +46,7 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
 {
     struct failover_writer *writer = thread->pool->context;
     struct raft_client_answer answer;
-    char buffer[COMMAND_BYTES];
-    char key[NUMBER_BYTES];
-    char value[NUMBER_BYTES];
+    char key[24];
     uint64_t next_ms = raft_clock_ms() + PERIOD_MS;
 
     pthread_mutex_lock(&writer->lock);
@@ -57,14 +55,14 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
     pthread_mutex_unlock(&writer->lock);
 
     snprintf(key, sizeof key, "%" PRIu64, write.key);
-    snprintf(value, sizeof value, "%" PRIu64, write.value);
-    const struct workload workload = {
-        writer->app,     strcmp(writer->app, "kv") == 0 ? key : "failover",
-        ask_span(value), thread->client,
-        target,          writer->own_command};
+    const struct workload workload = {.app = writer->app,
+                                      .name = strcmp(writer->app, "kv") == 0 ? key : "failover",
+                                      .client = thread->client,
+                                      .target = target,
+                                      .own_command = writer->own_command};
 
     struct failover_span span = {.begun = raft_shm_wall(writer->shm)};
-    workload_send(&workload, failover_writer_count(writer) + 1, buffer, sizeof buffer, &answer);
+    workload_write(workload, failover_writer_count(writer) + 1, write.value, &answer);
 
     pthread_mutex_lock(&writer->lock);
     span.ended = raft_shm_wall(writer->shm);

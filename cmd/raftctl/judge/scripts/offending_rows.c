@@ -2,7 +2,9 @@
 /* Reads the run again, and selects the incidents that the terms of a condition object to. */
 #include "scripts/offending_rows.h"
 
+#include "command/test_log.h"
 #include "record/incident_table.h"
+#include "record/overlap_rows.h"
 #include "state/metering.h"
 #include "view/condition_term.h"
 
@@ -35,6 +37,17 @@ static bool offends(const struct raft_run_meter *meter, const struct raft_incide
     return false;
 }
 
+static bool has_overlap_term(const struct raft_condition *condition, bool holds)
+{
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        if (condition->terms[i].kind == RAFT_CONDITION_OVERLAP &&
+            condition->terms[i].holds == holds) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void offending_rows_print(const struct call *call, const struct raft_condition *condition,
                           bool holds)
 {
@@ -60,6 +73,12 @@ void offending_rows_print(const struct call *call, const struct raft_condition *
     incidents.count = count;
     if (count > 0) {
         incident_table_print_rows(call, &incidents, stderr);
+        incident_table_print_rows(call, &incidents, test_log_remarks());
+    }
+
+    if (has_overlap_term(condition, holds)) {
+        overlap_rows_print(&metering.meter->timeline, stderr);
+        overlap_rows_print(&metering.meter->timeline, test_log_remarks());
     }
 
     raft_incidents_finish(&incidents);

@@ -18,6 +18,7 @@
 
 /* With these, the description stays within the limit of the JSON parser. */
 enum { FAILURES_MAX = 20, FAILURE_BYTES = 24000, VERDICT_BYTES = 32000 };
+enum { LONG_US = 500000 };     /* The summary shows the end of a command that takes so long. */
 enum { OUTPUT_BYTES = 16000 }; /* from the end of the output of `raftctl test` */
 
 static void add_failure(struct raft_json *list, const char *title, const char *reason,
@@ -125,6 +126,12 @@ static void print_command(const struct raft_json *command, FILE *out)
     raft_text_print(out, raft_json_string(command, "line", ""));
     if (raft_json_integer(command, "count", 1) > 1) {
         fprintf(out, "  (%" PRId64 " times)", raft_json_integer(command, "count", 1));
+    }
+
+    int64_t end_us = raft_json_integer(command, "end_us", 0);
+    if (end_us - raft_json_integer(command, "begin_us", 0) >= LONG_US) {
+        print_clock((uint64_t)end_us * 1000, at, sizeof at);
+        fprintf(out, "  (until %s)", at);
     }
 
     fputc('\n', out);

@@ -16,7 +16,7 @@ static const struct problem_kind {
 } kinds[] = {
     {"violation", RAFT_LEDGER_VIOLATION, "an invariant was violated"},
     {"crash", RAFT_LEDGER_CRASH, "a process crashed"},
-    {"warning", RAFT_LEDGER_UNKNOWN, "it may not have tested anything"},
+    {"warning", RAFT_LEDGER_UNKNOWN, "a result is unknown, unnoticed or meaningless"},
     {"unused", RAFT_LEDGER_UNUSED, "it never used the cluster"},
 };
 

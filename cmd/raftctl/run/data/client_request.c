@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "data/ask.h"
 
@@ -113,6 +114,22 @@ bool client_request_read(struct client_request *request, const struct raft_clien
     }
 
     return result.status == RAFT_KV_OK || operation->status == RAFT_HISTORY_ABSENT;
+}
+
+bool client_request_run(struct client_request *request, struct raft_client *client,
+                        uint32_t timeout_ms, char *said)
+{
+    const struct raft_client_target target = {.only = request->node, .timeout_ms = timeout_ms};
+    struct raft_client_answer answer;
+    request->begin_ms = raft_clock_ms();
+    client_request_send(request->app, client, &request->facts, &target, &answer);
+    request->end_ms = raft_clock_ms();
+
+    bool is_done = client_request_read(request, &answer);
+    if (said != nullptr) {
+        client_request_describe(said, is_done, &answer);
+    }
+    return is_done;
 }
 
 void client_request_name(const struct raft_history_operation *operation, bool with_key, char *text,

@@ -41,6 +41,11 @@ void client_request_send(enum app_kind app, struct raft_client *client,
 [[nodiscard]] bool client_request_read(struct client_request *request,
                                        const struct raft_client_answer *answer);
 
+/* Does both for request->node alone, and notes the times by raft_clock_ms(). `said` gets the text
+ * of client_request_describe(), unless it is nullptr. */
+[[nodiscard]] bool client_request_run(struct client_request *request, struct raft_client *client,
+                                      uint32_t timeout_ms, char *said);
+
 /* Appends "put 101" or "cas 101 102", with the key after the verb if with_key. */
 void client_request_name(const struct raft_history_operation *operation, bool with_key, char *text,
                          size_t bytes);

@@ -16,7 +16,7 @@
 #include "shm/run.h"
 
 enum { RATE_DEFAULT = 100, RATE_MAX = 100000 };
-enum { ANSWER_MS = 2000, COMMAND_BYTES = 1024 };
+enum { ANSWER_MS = 2000 };
 
 static int run_load(struct call *call);
 
@@ -117,13 +117,11 @@ static void write_entry(struct call *call, const struct asking *asking, uint64_t
 {
     uint64_t restored = raft_shm_restored(call->shm);
     bool has_written = written_restore == restored;
-    char buffer[COMMAND_BYTES];
-    char value[24];
-    struct raft_client_answer answer;
-    snprintf(value, sizeof value, "%" PRIu64, number);
-
-    struct workload workload = {ask_find_app(call), choose_key(call), ask_span(value),
-                                asking->client,     asking->target,   own_command};
+    struct workload workload = {.app = ask_find_app(call),
+                                .name = choose_key(call),
+                                .client = asking->client,
+                                .target = asking->target,
+                                .own_command = own_command};
     workload.target.timeout_ms = ANSWER_MS;
 
     /* The client returns to the last node that acknowledged a write. If that is a leader which was
@@ -136,11 +134,11 @@ static void write_entry(struct call *call, const struct asking *asking, uint64_t
         workload.target.hint = rescuer;
     }
 
+    struct raft_client_answer answer;
     uint64_t begun = workload_now_us();
     timekeeper_begin_write(timekeeper, asking->client, number);
-    workload_send(&workload, has_written ? number : 1, buffer, sizeof buffer, &answer);
+    uint64_t duration_us = workload_write(workload, has_written ? number : 1, number, &answer);
     rescuer = timekeeper_end_write(timekeeper);
-    uint64_t duration_us = workload_now_us() - begun;
 
     if (answer.outcome == RAFT_CLIENT_OK) {
         timekeeper_note_ack(timekeeper, duration_us);

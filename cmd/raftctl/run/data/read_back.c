@@ -75,15 +75,19 @@ static bool read_key(struct read_back *round, const struct read_back_client *cli
     return true;
 }
 
-void read_back_run(struct read_back *round, const struct read_back_client *client)
+uint32_t read_back_find_leader(const struct read_back *round)
 {
-    uint32_t position = 0;
     for (uint32_t i = 0; i < round->nodes.count; i++) {
         if (round->nodes.ids[i] == round->leader) {
-            position = i;
+            return i;
         }
     }
+    return 0;
+}
 
+void read_back_run(struct read_back *round, const struct read_back_client *client)
+{
+    uint32_t position = read_back_find_leader(round);
     while (!is_time_over(round)) {
         struct raft_acked_write *write = raft_acked_next(round->acked);
         if (write == nullptr || !read_key(round, client, write, &position)) {

@@ -44,6 +44,8 @@ struct read_back_counts {
 };
 
 void read_back_begin(struct read_back *round);
+/* Returns the position of the leader in `nodes`, or 0. */
+uint32_t read_back_find_leader(const struct read_back *round);
 /* Reads until the round is over. */
 void read_back_run(struct read_back *round, const struct read_back_client *client);
 /* Has each key a verdict, or is the time over? */

@@ -11,7 +11,6 @@
 #include "base/lock.h"
 #include "base/text.h"
 #include "control/control.h"
-#include "data/ask.h"
 #include "data/client_keys.h"
 #include "data/client_pool.h"
 #include "data/workload.h"
@@ -129,23 +128,18 @@ static void write_if_overdue(struct timekeeper *timekeeper, struct raft_client *
         return;
     }
 
-    char text[24];
-    char command[1100];
-    raft_text_format(text, sizeof text, "%" PRIu64, value);
     const struct workload put = {.app = "kv",
                                  .name = timekeeper->key,
-                                 .value = ask_span(text),
                                  .client = client,
                                  .target = {.only = node, .timeout_ms = timeout_ms}};
 
     struct raft_client_answer answer;
-    uint64_t begun_us = workload_now_us();
-    workload_send(&put, 1, command, sizeof command, &answer);
+    uint64_t took_us = workload_write(put, 1, value, &answer);
     if (answer.outcome != RAFT_CLIENT_OK) {
         return;
     }
 
-    timekeeper_note_ack(timekeeper, workload_now_us() - begun_us);
+    timekeeper_note_ack(timekeeper, took_us);
     raft_lock(&timekeeper->lock);
     if (timekeeper->client != nullptr && timekeeper->value == value) {
         timekeeper->acked_by = node;

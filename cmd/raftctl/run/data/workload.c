@@ -3,6 +3,8 @@
  * from 1; WORKLOAD_READ stands for a read. A queue gets one create, then put and get in turn. */
 #include "data/workload.h"
 
+#include <inttypes.h>
+
 #include "base/clock.h"
 #include "base/text.h"
 #include "data/apps.h"
@@ -74,6 +76,19 @@ void workload_send(const struct workload *workload, uint64_t number, void *buffe
     ask_send(workload->client, workload_encode(workload, number, buffer, bytes),
              number == WORKLOAD_READ ? RAFT_READ_INDEX : RAFT_READ_NOT, &workload->target, answer);
     workload_check(workload, number, answer);
+}
+
+uint64_t workload_write(struct workload workload, uint64_t number, uint64_t value,
+                        struct raft_client_answer *answer)
+{
+    char text[24];
+    char command[1100];
+    raft_text_format(text, sizeof text, "%" PRIu64, value);
+    workload.value = ask_span(text);
+
+    uint64_t begun_us = workload_now_us();
+    workload_send(&workload, number, command, sizeof command, answer);
+    return workload_now_us() - begun_us;
 }
 
 uint64_t workload_now_us(void)

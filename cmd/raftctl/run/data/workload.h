@@ -44,6 +44,10 @@ void workload_check(const struct workload *workload, uint64_t number,
 void workload_send(const struct workload *workload, uint64_t number, void *buffer, size_t bytes,
                    struct raft_client_answer *answer);
 
+/* The same with a number as the value. Returns how long it took, in microseconds. */
+uint64_t workload_write(struct workload workload, uint64_t number, uint64_t value,
+                        struct raft_client_answer *answer);
+
 uint64_t workload_now_us(void); /* by raft_clock_ns() */
 
 #endif

@@ -4,6 +4,7 @@
  */
 #include <sys/wait.h>
 
+#include "command/test_log.h"
 #include "command/test_warnings.h"
 #include "inject/client_command.h"
 #include "inject/named_client.h"
@@ -108,6 +109,7 @@ static int run_exec(struct call *call)
     must(client_command_run(call, &client, &end));
     report_crash(call, end.status, since);
     if (end.start_error == 0 && WIFSIGNALED(end.status)) {
+        test_log_end(EXIT_SIGNAL + WTERMSIG(end.status));
         raft_foreground_raise(WTERMSIG(end.status));
     }
     return client_command_code(call, &client, &end);

@@ -281,7 +281,7 @@ static int run_timeline(struct call *call)
                               around.clusters.count);
         command_log_print(call, &around.commands, timeline.begin);
         incident_table_print(call, &timeline);
-        overlap_rows_print(&timeline);
+        overlap_rows_print(&timeline, stdout);
     }
 
     for (uint32_t i = 0; i < around.clusters.count; i++) {

@@ -53,7 +53,7 @@ void overlap_rows_add_json(const struct raft_timeline *timeline, struct raft_jso
     }
 }
 
-void overlap_rows_print(const struct raft_timeline *timeline)
+void overlap_rows_print(const struct raft_timeline *timeline, FILE *out)
 {
     for (size_t i = 0; i < timeline->overlaps.count; i++) {
         const struct raft_overlap *overlap = &timeline->overlaps.list[i];
@@ -65,6 +65,7 @@ void overlap_rows_print(const struct raft_timeline *timeline)
         char text[TEXT_BYTES];
         print_clock(overlap->begin.ns, at, sizeof at);
         describe(overlap, text);
-        printf("%s at %s: %s\n", overlap->is_proved ? "overlap" : "possible overlap", at, text);
+        fprintf(out, "%s at %s: %s\n", overlap->is_proved ? "overlap" : "possible overlap", at,
+                text);
     }
 }

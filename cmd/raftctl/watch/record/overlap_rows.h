@@ -10,6 +10,6 @@
 #include "json/json.h"
 
 void overlap_rows_add_json(const struct raft_timeline *timeline, struct raft_json *json);
-void overlap_rows_print(const struct raft_timeline *timeline);
+void overlap_rows_print(const struct raft_timeline *timeline, FILE *out);
 
 #endif

@@ -102,6 +102,11 @@ static bool may_send_cas(const struct chaos_answers *answers, const struct chaos
 static enum raft_history_action choose_action(const struct chaos_answers *answers,
                                               const struct chaos_key *key, uint64_t dice)
 {
+    bool is_demanded = answers->write_after != 0 || answers->cas_after != 0;
+    if (answers->avoids_overwrites && key->value != 0 && !is_demanded) {
+        return RAFT_HISTORY_GET;
+    }
+
     /* Concurrent writes make a cas fail. So while only a cas is demanded, two puts become cas. */
     bool needs_only_cas = answers->cas_after != 0 && answers->write_after == 0;
     uint64_t cas_share = needs_only_cas ? 4 : 2;

@@ -59,15 +59,16 @@ struct chaos_answers {
     struct raft_random random;
     enum app_kind app;
     bool lacks_cas;
-    bool trusts_refusals;  /* of a server: a failed cas and an error are not judged */
-    bool has_stale_reads;  /* reads may return old values, and are not checked */
-    bool lacks_status;     /* a get cannot tell an error text from a value, as HTTP can */
-    bool writes_first;     /* only puts are sent while one is demanded */
-    uint64_t moment;       /* counts calls and answers */
-    uint64_t recorded;     /* requests that may have run; it chooses the keys to write */
-    uint64_t write_after;  /* moment after which a put must succeed; 0 = none must */
-    uint64_t cas_after;    /* the same for a cas */
-    const char *undecided; /* why the last search that gave up did so; nullptr = none has */
+    bool trusts_refusals;   /* of a server: a failed cas and an error are not judged */
+    bool has_stale_reads;   /* reads may return old values, and are not checked */
+    bool lacks_status;      /* a get cannot tell an error text from a value, as HTTP can */
+    bool writes_first;      /* only puts are sent while one is demanded */
+    bool avoids_overwrites; /* a key with a value is only read, unless a write is demanded */
+    uint64_t moment;        /* counts calls and answers */
+    uint64_t recorded;      /* requests that may have run; it chooses the keys to write */
+    uint64_t write_after;   /* moment after which a put must succeed; 0 = none must */
+    uint64_t cas_after;     /* the same for a cas */
+    const char *undecided;  /* why the last search that gave up did so; nullptr = none has */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
     uint64_t cas_failed;
     uint64_t wrong_ms;              /* when the last of the reported wrong answers came */

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "chaos/clients/lost_writes.h"
 #include "chaos/waiting.h"
+#include "chaos/watch.h"
 #include "data/ask.h"
 #include "data/client_keys.h"
 #include "spec/recipe_order.h"
@@ -101,12 +102,9 @@ static void turn_to_next_node(struct list_reader *reader)
     (void)poll(nullptr, 0, PAUSE_MS); /* A short pause does no harm. */
 }
 
-static void note_failure(struct list_reader *reader, const char *what,
-                         const struct raft_client_answer *answer)
+static void note_failure(struct list_reader *reader, const char *what, const char *said)
 {
-    char said[CLIENT_SAID_BYTES];
     char shown[CLIENT_SAID_BYTES];
-    client_request_describe(said, false, answer);
     raft_text_escape(ask_span(said), shown, sizeof shown);
     raft_text_format(reader->result.doubt, sizeof reader->result.doubt, "%s (%s)", what, shown);
 }
@@ -116,17 +114,16 @@ static uint64_t write_value(struct client_thread *self)
 {
     struct list_reader *reader = self->pool->context;
     for (; may_go_on(reader); turn_to_next_node(reader)) {
-        const struct raft_client_target target = {.only = find_node(reader), .timeout_ms = PUT_MS};
         uint64_t key = client_keys_next(self->pool->call, &reader->keys);
         struct client_request put = {
-            .facts = {.action = RAFT_HISTORY_PUT, .object = key, .argument = key}};
-        struct raft_client_answer answer;
+            .facts = {.action = RAFT_HISTORY_PUT, .object = key, .argument = key},
+            .node = find_node(reader)};
 
-        client_request_send(APP_KV, self->client, &put.facts, &target, &answer);
-        if (client_request_read(&put, &answer)) {
+        char said[CLIENT_SAID_BYTES];
+        if (client_request_run(&put, self->client, PUT_MS, said)) {
             return key;
         }
-        note_failure(reader, "no put succeeded before the list", &answer);
+        note_failure(reader, "no put succeeded before the list", said);
     }
     return 0;
 }
@@ -144,7 +141,10 @@ static bool request_list(struct client_thread *self, struct listed_values *list)
     const char *result = answer.result.data;
     if (answer.outcome != RAFT_CLIENT_OK || answer.result.bytes == 0 || result[0] != RAFT_KV_OK) {
         reader->may_be_held |= answer.outcome == RAFT_CLIENT_UNKNOWN;
-        note_failure(reader, "the list failed or was incomplete", &answer);
+
+        char said[CLIENT_SAID_BYTES];
+        client_request_describe(said, false, &answer);
+        note_failure(reader, "the list failed or was incomplete", said);
         return false;
     }
 
@@ -271,18 +271,14 @@ static int look_up(struct chaos *chaos, struct raft_acked *acked, bool is_trial)
                                  .is_trial = is_trial,
                                  .end_ms = raft_clock_ms() + chaos_patience_ms(chaos),
                                  .result = {.doubt = "the run ended before a list was read"}};
-    for (uint32_t i = 0; i < reader.plan.nodes.count; i++) {
-        if (reader.plan.nodes.ids[i] == reader.plan.leader) {
-            reader.position = i;
-        }
-    }
+    reader.position = read_back_find_leader(&reader.plan);
 
     client_pool_open(chaos->call, &reader.pool, 1, &reader);
     client_pool_start(&reader.pool, 1, read_lists);
 
     int code = EXIT_DONE;
     struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a list of the acknowledged writes");
-    while (code == EXIT_DONE && chaos->child.signal == 0 && !reader.is_done) {
+    while (chaos_goes_on(chaos, code) && !reader.is_done) {
         chaos_waiting_announce(chaos, &waiting, 0);
         code = chaos_watch(chaos);
     }
@@ -302,7 +298,7 @@ int chaos_list_try(struct chaos *chaos)
 
     const struct chaos_list tried = chaos->list;
     chaos->list = (struct chaos_list){.duplicated = 0};
-    if (code != EXIT_DONE || chaos->child.signal != 0 || counts.kept > 0) {
+    if (!chaos_goes_on(chaos, code) || counts.kept > 0) {
         return code;
     }
 
@@ -320,17 +316,10 @@ int chaos_list_try(struct chaos *chaos)
 
 int chaos_list_check(struct chaos *chaos)
 {
-    struct raft_acked *acked = &chaos->puts.written;
-    chaos_puts_pause(&chaos->puts);
-    int code = look_up(chaos, acked, false);
+    chaos_writers_stop(&chaos->writers);
+    int code = look_up(chaos, &chaos->writers.acked, false);
 
-    chaos->acked = read_back_count(acked);
-    chaos->has_read_back = chaos->child.signal == 0;
+    chaos->acked = read_back_count(&chaos->writers.acked);
     chaos->answered[RAFT_HISTORY_PUT] = chaos->acked.kept + chaos->acked.lost;
-
-    /* A lost write replaces any other result, except that of a check that has failed already. */
-    if (code != EXIT_VIOLATED && chaos->acked.lost > 0) {
-        return chaos_writes_accuse(chaos, acked);
-    }
-    return code;
+    return chaos_writes_conclude(chaos, code);
 }

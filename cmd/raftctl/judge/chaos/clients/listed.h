@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The check for lost writes of a recipe that has put and list, such as that of a queue. The clients
- * of write_only.h write unique values, and the healed cluster must list each acknowledged one.
+ * of writers.h write unique values, and the healed cluster must list each acknowledged one.
  *
  * A list counts only if it is complete, which its `ok` rule says, and fresh. It is fresh if it has
  * a "marker", a value that was written after all others were acknowledged. A write is lost if two

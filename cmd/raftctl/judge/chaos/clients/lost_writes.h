@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The check for lost writes (history/acked.h) in real time.
- *
- * Each node has a thread that writes new keys only to it. So a leader that was just cut off gets
- * writes, also while the other clients wait for their reads. The keys are spread over the run, and
- * are so few that reading them takes less than a minute. For a queue they are messages in one
- * topic. A bank needs none (clients/bank.h).
+ * The check for lost writes (history/acked.h) in real time: reads the keys of writers.h back. A
+ * bank needs none (clients/bank.h).
  */
 #ifndef RAFTCTL_CHAOS_CLIENTS_LOST_WRITES_H
 #define RAFTCTL_CHAOS_CLIENTS_LOST_WRITES_H
@@ -31,15 +27,6 @@ struct read_back chaos_writes_plan_reads(const struct chaos *chaos, struct raft_
 bool chaos_writes_find_doubt(const struct chaos *chaos, const struct read_back_counts *counts,
                              struct chaos_doubt *doubt);
 
-/* Sets chaos->writes, for faults that last for_ms. chaos->clients must outlive it. */
-void chaos_writes_start(struct chaos *chaos, uint64_t for_ms);
-
-/* Allows as many keys again, for faults that last for_ms from now. nullptr is allowed. */
-void chaos_writes_renew(struct chaos_writes *writes, uint64_t for_ms);
-
-/* Allows more writes for a moment. Call it after each fault. nullptr is allowed. */
-void chaos_writes_note_fault(struct chaos_writes *writes);
-
 /* Ends the writes, reads the keys from the healed cluster, and fills chaos->acked. Returns an exit
  * code. */
 int chaos_writes_check(struct chaos *chaos);
@@ -50,9 +37,7 @@ void chaos_writes_give_up(struct chaos *chaos);
 /* Sets chaos->lost. The times of the writes count from this raft_clock_ms(). */
 void chaos_writes_list_lost(struct chaos *chaos, const struct raft_acked *acked, uint64_t zero_ms);
 
-/* Fails the run for the lost writes, of which there must be one. Returns an exit code. */
-int chaos_writes_accuse(struct chaos *chaos, const struct raft_acked *acked);
-
-void chaos_writes_stop(struct chaos_writes **writes); /* nullptr is allowed */
+/* Fails the run if chaos->acked has lost writes. Returns the exit code that replaces `code`. */
+int chaos_writes_conclude(struct chaos *chaos, int code);
 
 #endif

@@ -9,9 +9,9 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "chaos/run.h"
 #include "chaos/user_faults.h"
 #include "chaos/waiting.h"
+#include "chaos/watch.h"
 #include "data/ask.h"
 #include "data/client_keys.h"
 
@@ -140,7 +140,7 @@ struct trial {
 
 static bool goes_on(const struct trial *trial)
 {
-    return trial->code == EXIT_DONE && trial->chaos->child.signal == 0;
+    return chaos_goes_on(trial->chaos, trial->code);
 }
 
 /* The time in which a server may still give an answer that belongs to an earlier state. */

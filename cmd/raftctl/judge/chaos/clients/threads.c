@@ -50,18 +50,15 @@ static void note_read_time(struct chaos_clients *clients, uint64_t took_ms)
         power++;
     }
     clients->read_times[power]++;
-}
 
-uint64_t chaos_clients_read_ms(const struct chaos_clients *clients)
-{
-    uint32_t power = 0;
+    power = 0;
     for (uint64_t count = 0; power + 1 < CHAOS_READ_POWERS; power++) {
         count += clients->read_times[power];
         if (2 * count > clients->answers.succeeded[RAFT_HISTORY_GET]) {
             break;
         }
     }
-    return UINT64_C(1) << power;
+    clients->read_ms = UINT64_C(1) << power;
 }
 
 /* Keeps the server's text of an answer that was neither a success nor a refusal. Faults may cause

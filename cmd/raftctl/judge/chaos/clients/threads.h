@@ -20,10 +20,11 @@ struct chaos_clients {
     atomic_bool is_paused;           /* no further request is sent */
     bool runs_programs;              /* each request starts a program */
     _Atomic uint64_t first_acked_ms; /* raft_clock_ms() of the first write; 0 = none yet */
+    _Atomic uint64_t read_ms;        /* the median time of a get, rounded up to a power of two */
+    _Atomic uint32_t answer_ms; /* how long a client waits for an answer; the caller updates it */
     uint64_t begin_ms;
-    pthread_mutex_t lock; /* guards the rest; the caller updates the next four */
+    pthread_mutex_t lock; /* guards the rest; the caller updates the next three */
     raft_id leader;       /* 0 = none is known */
-    uint32_t answer_ms;   /* how long a client waits for an answer */
     bool is_healed;       /* the clients stay with a node that answers, and fill last_outcome */
     bool asks_leader;     /* the clients ask only the leader; the caller aborts other requests */
     /* For each client, the node that has executed its last write; 0 = it has failed since. */
@@ -51,7 +52,5 @@ void chaos_clients_stop(struct chaos_clients **clients); /* nullptr is allowed *
 /* Returns the pause after a request. It is longer after a slow program, so that the servers get the
  * processors too. */
 int chaos_clients_pause_ms(const struct chaos_clients *clients, uint64_t took_ms);
-/* Returns the median time of a get, rounded up to a power of two. The caller holds the lock. */
-uint64_t chaos_clients_read_ms(const struct chaos_clients *clients);
 
 #endif

@@ -14,6 +14,7 @@
 
 #include "chaos/user_faults.h"
 #include "chaos/waiting.h"
+#include "chaos/watch.h"
 #include "notes/program.h"
 #include "view/traffic.h"
 
@@ -176,8 +177,7 @@ static bool must_wait(const struct chaos *chaos, struct chaos_catch_up *check,
 static const struct raft_view_node *find_open_node(const struct chaos *chaos,
                                                    const struct chaos_catch_up *check, uint32_t i)
 {
-    const struct raft_view_node *node =
-        raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+    const struct raft_view_node *node = chaos_node(chaos, i);
     if (node == nullptr || node->member == 0 || check->nodes[node->slot].has_arrived) {
         return nullptr;
     }
@@ -342,7 +342,7 @@ int chaos_await_progress(struct chaos *chaos)
     do {
         chaos_waiting_announce(chaos, &waiting, 0);
         int code = chaos_watch(chaos);
-        if (code != EXIT_DONE || chaos->child.signal != 0) {
+        if (!chaos_goes_on(chaos, code)) {
             return code;
         }
     } while (!chaos_catch_up_update(chaos, &check));

@@ -9,6 +9,7 @@
 #include "chaos/final/liveness.h"
 #include "chaos/final/steps.h"
 #include "chaos/user_faults.h"
+#include "chaos/watch.h"
 #include "command/test_warnings.h"
 
 bool chaos_wants_verdict(const struct chaos *chaos, int signal)
@@ -19,14 +20,9 @@ bool chaos_wants_verdict(const struct chaos *chaos, int signal)
     return signal == SIGINT || signal == SIGTERM || signal == CHAOS_REQUESTED;
 }
 
-static bool goes_on(const struct chaos *chaos, int code)
-{
-    return code == EXIT_DONE && chaos->child.signal == 0;
-}
-
 static bool has_writes(const struct chaos *chaos)
 {
-    return chaos->clients != nullptr || chaos->puts.is_listed;
+    return chaos->clients != nullptr || chaos->writers.is_listed;
 }
 
 /* The reads must follow a new write (data/read_back.h). If a fault of the user can explain why none
@@ -39,7 +35,7 @@ static int read_writes(struct chaos *chaos)
 
     chaos_user_faults_begin(chaos);
     int code = chaos->is_excused ? chaos_try_write(chaos) : chaos_demand_write(chaos);
-    if (goes_on(chaos, code)) {
+    if (chaos_goes_on(chaos, code)) {
         chaos->has_recovered = !chaos->has_undone_user_faults;
         return chaos_writes_check(chaos);
     }
@@ -93,10 +89,10 @@ static int undo_user_faults(struct chaos *chaos)
 
     int code = has_breakpoints(view) ? undo_run_command(chaos->call, &chaos->child, "break rm all")
                                      : EXIT_DONE;
-    if (goes_on(chaos, code) && view->frozen) {
+    if (chaos_goes_on(chaos, code) && view->frozen) {
         code = undo_run_command(chaos->call, &chaos->child, "thaw");
     }
-    if (!goes_on(chaos, code)) {
+    if (!chaos_goes_on(chaos, code)) {
         return code;
     }
 
@@ -148,7 +144,7 @@ static int read_or_repair(struct chaos *chaos)
     }
 
     int code = undo_user_faults(chaos);
-    return goes_on(chaos, code) ? read_writes(chaos) : code;
+    return chaos_goes_on(chaos, code) ? read_writes(chaos) : code;
 }
 
 int chaos_end_early(struct chaos *chaos)
@@ -159,7 +155,7 @@ int chaos_end_early(struct chaos *chaos)
     }
 
     int code = chaos->has_read_back ? EXIT_DONE : read_or_repair(chaos);
-    if (!goes_on(chaos, code)) {
+    if (!chaos_goes_on(chaos, code)) {
         return code;
     }
 
@@ -167,5 +163,5 @@ int chaos_end_early(struct chaos *chaos)
     chaos->must_judge = true;
     code = chaos_watch(chaos);
 
-    return goes_on(chaos, code) ? chaos_compare_replicas(chaos) : code;
+    return chaos_goes_on(chaos, code) ? chaos_compare_replicas(chaos) : code;
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "chaos/act.h"
 #include "chaos/clients/listed.h"
 #include "chaos/clients/lost_writes.h"
 #include "chaos/events.h"
@@ -15,12 +16,12 @@
 #include "chaos/final/steps.h"
 #include "chaos/judge.h"
 #include "chaos/leader.h"
-#include "chaos/own_faults.h"
 #include "chaos/planned/rows.h"
 #include "chaos/random/apply.h"
 #include "chaos/report.h"
 #include "chaos/setup.h"
 #include "chaos/summary.h"
+#include "chaos/watch.h"
 #include "command/test_log.h"
 #include "record/report.h"
 
@@ -33,7 +34,7 @@ static int test_stored_data(struct chaos *chaos)
     int code = chaos_is_native(chaos) ? EXIT_DONE : chaos_try_leaders(chaos);
     bool crashes = (chaos_choose_faults(chaos) & RAFT_FAULT_BIT(CRASH)) != 0;
     bool cuts_power = (chaos->plan.disks & CHAOS_CUTS) != 0 && !chaos->lacks_files;
-    if (code != EXIT_DONE || chaos->child.signal != 0 || (!crashes && !cuts_power)) {
+    if (!chaos_goes_on(chaos, code) || (!crashes && !cuts_power)) {
         return code;
     }
 
@@ -92,7 +93,7 @@ static int test_with_clients(struct chaos *chaos)
 {
     uint64_t faults = chaos_count_faults(chaos);
     int code = chaos_await_progress(chaos);
-    if (code == EXIT_DONE && chaos->child.signal == 0) {
+    if (chaos_goes_on(chaos, code)) {
         code = test_stored_data(chaos);
     }
 
@@ -110,7 +111,7 @@ static int test_with_clients(struct chaos *chaos)
 static int test_without_clients(struct chaos *chaos)
 {
     int code = test_stored_data(chaos);
-    bool can_list = chaos->puts.is_listed && code == EXIT_DONE && chaos->child.signal == 0;
+    bool can_list = chaos->writers.is_listed && chaos_goes_on(chaos, code);
     return can_list ? chaos_list_check(chaos) : code;
 }
 
@@ -122,7 +123,7 @@ static int look_for_lost_writes(struct chaos *chaos)
     if (code == EXIT_NOT_LIVE) {
         return EXIT_DONE;
     }
-    return code == EXIT_DONE && chaos->child.signal == 0 ? chaos_writes_check(chaos) : code;
+    return chaos_goes_on(chaos, code) ? chaos_writes_check(chaos) : code;
 }
 
 /* A pass needs only a majority. Gives the other programs time to answer, so that the report can
@@ -133,7 +134,7 @@ static int await_followers(struct chaos *chaos)
     int code = EXIT_DONE;
     bool is_open = true;
 
-    while (is_open && code == EXIT_DONE && chaos->child.signal == 0 && raft_clock_ms() < end) {
+    while (is_open && chaos_goes_on(chaos, code) && raft_clock_ms() < end) {
         is_open = false;
         code = chaos_watch(chaos);
         for (uint32_t i = 0; i < chaos->call->view->nodes_count; i++) {
@@ -223,7 +224,7 @@ static void end_test(struct chaos *chaos, struct ending *ending, int code)
         return;
     }
 
-    if (ending->code != EXIT_DONE || chaos->child.signal != 0) {
+    if (!chaos_goes_on(chaos, ending->code)) {
         (void)restore(chaos, ending); /* The code of the test matters more. */
     }
 }
@@ -262,7 +263,7 @@ static void end_early(struct chaos *chaos, struct ending *ending)
             release_guard(chaos);
         }
 
-        if (ending->code == EXIT_DONE && chaos->child.signal == 0) {
+        if (chaos_goes_on(chaos, ending->code)) {
             ending->code = chaos_end_early(chaos);
         }
         ending->signal = chaos->child.signal;
@@ -321,7 +322,7 @@ int chaos_finish(struct chaos *chaos, int code)
         ending.code = chaos_demand_work(chaos);
     } else if (can_continue(&ending) && chaos->clients != nullptr) {
         ending.code = look_for_lost_writes(chaos);
-    } else if (can_continue(&ending) && chaos->puts.is_listed) {
+    } else if (can_continue(&ending) && chaos->writers.is_listed) {
         ending.code = chaos_list_check(chaos);
     }
     if (ending.signal == 0) {

@@ -15,13 +15,13 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "chaos/act.h"
 #include "chaos/leader.h"
-#include "chaos/own_faults.h"
-#include "chaos/run.h"
 #include "chaos/setup.h"
 #include "chaos/stopwatch.h"
 #include "chaos/user_faults.h"
 #include "chaos/waiting.h"
+#include "chaos/watch.h"
 #include "explain/explain.h"
 #include "view/traffic.h"
 
@@ -40,8 +40,7 @@ enum { TEXT_BYTES = 512, FLOOD_PER_S = 1000 };
 static void explain_flood(const struct chaos *chaos)
 {
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node =
-            raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+        const struct raft_view_node *node = chaos_node(chaos, i);
         uint64_t sent = node != nullptr ? node->node.sent : 0;
         uint64_t ms = chaos_now_ms(chaos) - chaos->counted_ms + 1; /* never 0 */
         uint64_t rate = sent > chaos->nodes[i].sent ? (sent - chaos->nodes[i].sent) * 1000 / ms : 0;
@@ -98,16 +97,7 @@ static int explain_no_progress(struct chaos *chaos)
 /* Returns the set that holds only the leader; 0 if no node leads. */
 static uint64_t leader_bit(const struct chaos *chaos)
 {
-    uint64_t bit = 0;
-    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        bit |= (uint64_t)(chaos->before.nodes.ids[i] == chaos->call->view->leader) << i;
-    }
-    return bit;
-}
-
-static bool can_continue(const struct chaos *chaos, int code)
-{
-    return code == EXIT_DONE && chaos->child.signal == 0;
+    return chaos_node_bit(chaos, chaos->call->view->leader);
 }
 
 /* Demands a write and a read of each key, and waits for them. Returns EXIT_NOT_LIVE, without a
@@ -123,7 +113,7 @@ static int read_keys(struct chaos *chaos, uint64_t stall_ms)
     uint64_t sole_leader = UINT64_MAX; /* mask of the node that has led at all answers so far */
     struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a write and reads to succeed");
     int code = EXIT_DONE;
-    while (can_continue(chaos, code) && fewest_missing > 0) {
+    while (chaos_goes_on(chaos, code) && fewest_missing > 0) {
         uint64_t stalled_ms = chaos_now_ms(chaos) - progress_ms;
         chaos_waiting_announce(chaos, &waiting, stall_ms - MIN(stall_ms, stalled_ms));
         code = chaos_watch(chaos);
@@ -191,11 +181,11 @@ static int wait_for_roles(struct chaos *chaos, bool *is_stable)
         lines = chaos->period.ledger.count;
         *is_stable = undo_run_command(chaos->call, &chaos->child, command) == EXIT_DONE;
         code = chaos_watch(chaos);
-    } while (!*is_stable && chaos->period.ledger.count > lines && can_continue(chaos, code) &&
+    } while (!*is_stable && chaos->period.ledger.count > lines && chaos_goes_on(chaos, code) &&
              chaos_now_ms(chaos) < end_ms);
 
     /* A former leader may learn of its successor late. */
-    while (*is_stable && can_continue(chaos, code) && chaos_has_rivals(chaos) &&
+    while (*is_stable && chaos_goes_on(chaos, code) && chaos_has_rivals(chaos) &&
            chaos_now_ms(chaos) < end_ms) {
         code = chaos_watch(chaos);
     }
@@ -267,7 +257,7 @@ int chaos_demand_work(struct chaos *chaos)
 
     /* Without roles, the write that precedes the list shows whether the cluster works. */
     bool shows_roles = raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE);
-    if (!shows_roles && chaos->puts.is_listed && chaos->puts.acked > 0) {
+    if (!shows_roles && chaos->writers.is_listed && chaos->writers.count > 0) {
         return EXIT_DONE;
     }
 
@@ -283,8 +273,7 @@ int chaos_demand_work(struct chaos *chaos)
     /* explain_flood() compares with these counts. */
     chaos->counted_ms = chaos_now_ms(chaos);
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node =
-            raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+        const struct raft_view_node *node = chaos_node(chaos, i);
         chaos->nodes[i].sent = node != nullptr ? node->node.sent : 0;
     }
 
@@ -314,7 +303,7 @@ static void begin_write(struct chaos *chaos, struct chaos_stopwatch *watch)
 static int await_write(struct chaos *chaos, uint64_t ms, struct chaos_stopwatch *watch)
 {
     int code = EXIT_DONE;
-    while (can_continue(chaos, code) && !has_written(chaos)) {
+    while (chaos_goes_on(chaos, code) && !has_written(chaos)) {
         if (watch->counted_ms >= ms || chaos_stopwatch_is_starved(watch, ms)) {
             return EXIT_NOT_LIVE;
         }
@@ -379,7 +368,7 @@ static int await_leader(struct chaos *chaos, uint64_t absent, bool needs_write, 
     chaos_tell_clients(chaos, chaos_answers_demand);
 
     struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a new leader");
-    while (can_continue(chaos, code) && !is_done) {
+    while (chaos_goes_on(chaos, code) && !is_done) {
         chaos_waiting_announce(chaos, &waiting, end_ms - MIN(end_ms, chaos_now_ms(chaos)));
         code = chaos_now_ms(chaos) < end_ms ? chaos_watch(chaos) : EXIT_NOT_LIVE;
         is_done = (leader_bit(chaos) & ~absent) != 0 && (!needs_write || has_written(chaos));
@@ -458,10 +447,10 @@ static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms,
     uint64_t absent = fill_minority(chaos, leader, behind | wanted);
 
     int code = take_out_nodes(chaos, behind, undo);
-    if (can_continue(chaos, code)) {
+    if (chaos_goes_on(chaos, code)) {
         code = await_leader(chaos, behind, true, stall_ms);
     }
-    if (!can_continue(chaos, code)) {
+    if (!chaos_goes_on(chaos, code)) {
         return code;
     }
 
@@ -471,10 +460,10 @@ static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms,
     code = take_out_nodes(chaos, absent, undo);
     if (code == EXIT_DONE) {
         note_halted(chaos, behind, 0);
-        code = chaos_act(chaos, undo_behind);
+        code = chaos_act(chaos, "%s", undo_behind);
     }
 
-    return can_continue(chaos, code) ? await_leader(chaos, absent, false, stall_ms) : code;
+    return chaos_goes_on(chaos, code) ? await_leader(chaos, absent, false, stall_ms) : code;
 }
 
 /* Returns the position of the oldest process that is still to be tried, or the count of nodes. */
@@ -483,8 +472,7 @@ static uint32_t find_next_to_try(const struct chaos *chaos, const uint8_t *tries
     uint32_t found = chaos->before.nodes.count;
     uint64_t oldest = UINT64_MAX;
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node =
-            raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+        const struct raft_view_node *node = chaos_node(chaos, i);
         if (node != nullptr && (chaos->readers >> i & 1) == 0 && tries[i] < NODE_ATTEMPTS_MAX &&
             node->service.start_ticks < oldest) {
             oldest = node->service.start_ticks;
@@ -502,7 +490,7 @@ static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, 
     uint64_t wanted = UINT64_C(1) << node_index;
     tries[node_index]++;
     int code = await_leader(chaos, 0, true, stall_ms);
-    if (can_continue(chaos, code) && leader_bit(chaos) != wanted) {
+    if (chaos_goes_on(chaos, code) && leader_bit(chaos) != wanted) {
         code = force_leader(chaos, wanted, stall_ms, undo);
     }
 
@@ -512,7 +500,7 @@ static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, 
     }
 
     bool is_unread = (leader_bit(chaos) & ~chaos->readers) != 0;
-    return can_continue(chaos, code) && is_unread ? read_keys(chaos, stall_ms) : code;
+    return chaos_goes_on(chaos, code) && is_unread ? read_keys(chaos, stall_ms) : code;
 }
 
 static bool can_try_leaders(struct chaos *chaos)
@@ -559,7 +547,7 @@ static int try_each_leader(struct chaos *chaos)
 
         /* After stalled reads no other node is tried. The caller gives this leader more time. */
         note_halted(chaos, UINT64_MAX, 0);
-        code = undo[0] != 0 ? chaos_act(chaos, undo) : EXIT_DONE;
+        code = undo[0] != 0 ? chaos_act(chaos, "%s", undo) : EXIT_DONE;
         if (code != EXIT_DONE || has_stalled) {
             return code;
         }
@@ -577,5 +565,5 @@ int chaos_try_leaders(struct chaos *chaos)
     int code = try_each_leader(chaos);
     chaos->asks_leader = false;
 
-    return can_continue(chaos, code) ? chaos_demand_work(chaos) : code;
+    return chaos_goes_on(chaos, code) ? chaos_demand_work(chaos) : code;
 }

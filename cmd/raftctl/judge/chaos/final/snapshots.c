@@ -6,9 +6,10 @@
  */
 #include "chaos/final/snapshots.h"
 
-#include "base/text.h"
+#include "chaos/act.h"
 #include "chaos/final/liveness.h"
 #include "chaos/random/apply.h"
+#include "chaos/watch.h"
 #include "shm/node_notes.h"
 
 /* Without a digest, a wrong state shows only in the results of later commands. */
@@ -17,11 +18,6 @@ enum { LATER_ENTRIES = 20 };
 bool chaos_can_test_snapshots(const struct chaos *chaos)
 {
     return chaos->kind == RAFT_KIND_EMBEDDED && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
-}
-
-static bool goes_on(const struct chaos *chaos, int code)
-{
-    return code == EXIT_DONE && chaos->child.signal == 0;
 }
 
 /* Returns the node if it is up, or nullptr. The id 0 stands for the leader. */
@@ -38,7 +34,7 @@ static int await_entry(struct chaos *chaos, raft_id id, raft_index index)
     uint64_t end_ms = chaos_now_ms(chaos) + chaos_recovery_ms(chaos);
     int code = chaos_watch(chaos);
 
-    while (goes_on(chaos, code) && chaos_now_ms(chaos) < end_ms) {
+    while (chaos_goes_on(chaos, code) && chaos_now_ms(chaos) < end_ms) {
         const struct raft_view_node *node = find_running(chaos, id);
         if (node != nullptr && node->node.applied >= index) {
             break;
@@ -50,14 +46,10 @@ static int await_entry(struct chaos *chaos, raft_id id, raft_index index)
 
 static void take_snapshot(struct chaos *chaos, const char *options)
 {
-    if (chaos->call->view->leader == 0) {
-        return;
-    }
-
     /* A node may refuse, for example with a full disk. The report counts the snapshots. */
-    char line[48];
-    raft_text_format(line, sizeof line, "snapshot n%u%s", chaos->call->view->leader, options);
-    (void)chaos_act(chaos, line);
+    if (chaos->call->view->leader != 0) {
+        (void)chaos_act(chaos, "snapshot n%u%s", chaos->call->view->leader, options);
+    }
 }
 
 /* Moves the beginning of the leader's log beyond the log of a node that is down. */
@@ -65,12 +57,12 @@ static int leave_behind(struct chaos *chaos, raft_id id)
 {
     int code = chaos_watch(chaos);
     const struct raft_view_node *node = raft_view_find(chaos->call->view, id);
-    if (!goes_on(chaos, code) || node == nullptr || !chaos->call->view->has_quorum) {
+    if (!chaos_goes_on(chaos, code) || node == nullptr || !chaos->call->view->has_quorum) {
         return code;
     }
 
     code = await_entry(chaos, 0, node->node.last + 1);
-    if (goes_on(chaos, code)) {
+    if (chaos_goes_on(chaos, code)) {
         take_snapshot(chaos, " --keep 0");
     }
     return code;
@@ -82,22 +74,22 @@ static int bring_back(struct chaos *chaos, raft_id id, raft_index index)
     if (leader != nullptr) {
         index = leader->node.commit;
     }
-    if (chaos->clients != nullptr || chaos->puts.is_used) {
+    if (chaos->clients != nullptr || chaos_writers_are_used(&chaos->writers)) {
         index += LATER_ENTRIES;
     }
 
     int code = chaos_revive_nodes(chaos, true);
-    if (goes_on(chaos, code)) {
+    if (chaos_goes_on(chaos, code)) {
         code = chaos_demand_work(chaos);
     }
-    return goes_on(chaos, code) ? await_entry(chaos, id, index) : code;
+    return chaos_goes_on(chaos, code) ? await_entry(chaos, id, index) : code;
 }
 
 static int restore_on_leader(struct chaos *chaos, bool is_from_successor)
 {
     int code = await_entry(chaos, 0, 1);
     const struct raft_view_node *leader = find_running(chaos, 0);
-    if (!goes_on(chaos, code) || leader == nullptr) {
+    if (!chaos_goes_on(chaos, code) || leader == nullptr) {
         return code;
     }
 
@@ -109,10 +101,10 @@ static int restore_on_leader(struct chaos *chaos, bool is_from_successor)
 
     chaos->next = (struct chaos_fault){.kind = RAFT_FAULT_CRASH, .is_leader = true};
     code = chaos_make_next(chaos);
-    if (goes_on(chaos, code) && is_from_successor) {
+    if (chaos_goes_on(chaos, code) && is_from_successor) {
         code = leave_behind(chaos, id);
     }
-    return goes_on(chaos, code) ? bring_back(chaos, id, commit) : code;
+    return chaos_goes_on(chaos, code) ? bring_back(chaos, id, commit) : code;
 }
 
 int chaos_test_snapshots(struct chaos *chaos)
@@ -120,7 +112,7 @@ int chaos_test_snapshots(struct chaos *chaos)
     int code = restore_on_leader(chaos, false);
 
     /* A smaller cluster has no majority without its leader. */
-    if (goes_on(chaos, code) && chaos->before.nodes.count >= 3) {
+    if (chaos_goes_on(chaos, code) && chaos->before.nodes.count >= 3) {
         code = restore_on_leader(chaos, true);
     }
     return code;

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "chaos/final/steps.h"
 
-#include "base/text.h"
+#include <inttypes.h>
+
+#include "chaos/act.h"
 #include "chaos/final/liveness.h"
 #include "chaos/random/apply.h"
 #include "chaos/setup.h"
+#include "chaos/watch.h"
 #include "review/replicas.h"
 
 enum { TRANSFERS = 2 }; /* The second one begins at a leader that a transfer has made. */
@@ -16,20 +19,13 @@ static bool has_step(const struct chaos *chaos, const struct raft_recipe_step *s
     return chaos_runs_servers(chaos) && step->source != RAFT_RECIPE_NONE;
 }
 
-static bool goes_on(const struct chaos *chaos, int code)
-{
-    return code == EXIT_DONE && chaos->child.signal == 0;
-}
-
 /* A correct server may refuse or abandon a transfer, but it must work afterwards. */
 static int test_transfers(struct chaos *chaos)
 {
     int code = EXIT_DONE;
-    for (uint32_t i = 0; i < TRANSFERS && goes_on(chaos, code); i++) {
-        char line[48];
-        raft_text_format(line, sizeof line, "transfer --timeout %ums",
-                         (unsigned)(TRANSFER_MS + TRANSFER_TIMEOUTS * chaos_timeout_ms(chaos)));
-        if (chaos_act(chaos, line) == EXIT_DONE) {
+    for (uint32_t i = 0; i < TRANSFERS && chaos_goes_on(chaos, code); i++) {
+        uint64_t ms = TRANSFER_MS + TRANSFER_TIMEOUTS * chaos_timeout_ms(chaos);
+        if (chaos_act(chaos, "transfer --timeout %" PRIu64 "ms", ms) == EXIT_DONE) {
             chaos->transfers++;
         }
 
@@ -41,17 +37,12 @@ static int test_transfers(struct chaos *chaos)
 /* Only one node takes a snapshot, so that its restored state is compared with complete ones. */
 static int test_snapshot(struct chaos *chaos)
 {
-    const struct raft_target *nodes = &chaos->before.nodes;
-    uint32_t position = 0;
-    for (uint32_t i = 0; i < nodes->count; i++) {
-        if (nodes->ids[i] == chaos->call->view->leader) {
-            position = i;
-        }
+    raft_id id = chaos->call->view->leader;
+    if (chaos_node_bit(chaos, id) == 0) {
+        id = chaos->before.nodes.ids[0];
     }
 
-    char line[32];
-    raft_text_format(line, sizeof line, "snapshot n%u", nodes->ids[position]);
-    if (chaos_act(chaos, line) != EXIT_DONE) {
+    if (chaos_act(chaos, "snapshot n%u", id) != EXIT_DONE) {
         return EXIT_DONE; /* The command has printed why, and the report says what is missing. */
     }
     chaos->has_snapshot = true;
@@ -60,13 +51,14 @@ static int test_snapshot(struct chaos *chaos)
         return EXIT_DONE;
     }
 
-    chaos->next = (struct chaos_fault){.kind = RAFT_FAULT_CRASH, .nodes = UINT64_C(1) << position};
+    chaos->next =
+        (struct chaos_fault){.kind = RAFT_FAULT_CRASH, .nodes = chaos_node_bit(chaos, id)};
     int code = chaos_make_next(chaos);
-    if (goes_on(chaos, code)) {
+    if (chaos_goes_on(chaos, code)) {
         code = chaos_revive_nodes(chaos, true);
         chaos->has_restored = code == EXIT_DONE;
     }
-    return goes_on(chaos, code) ? chaos_demand_work(chaos) : code;
+    return chaos_goes_on(chaos, code) ? chaos_demand_work(chaos) : code;
 }
 
 int chaos_test_steps(struct chaos *chaos)
@@ -79,7 +71,7 @@ int chaos_test_steps(struct chaos *chaos)
     if (has_step(chaos, &chaos->recipe->transfer) && chaos->before.nodes.count > 1) {
         code = test_transfers(chaos);
     }
-    if (has_step(chaos, &chaos->recipe->snapshot) && goes_on(chaos, code)) {
+    if (has_step(chaos, &chaos->recipe->snapshot) && chaos_goes_on(chaos, code)) {
         code = test_snapshot(chaos);
     }
     return code;
@@ -111,7 +103,7 @@ static int await_rest(struct chaos *chaos)
     uint64_t since_ms = chaos_now_ms(chaos);
     raft_index index = 0;
     int code = EXIT_DONE;
-    while (goes_on(chaos, code) && chaos_now_ms(chaos) < end_ms &&
+    while (chaos_goes_on(chaos, code) && chaos_now_ms(chaos) < end_ms &&
            chaos_now_ms(chaos) < since_ms + REST_MS) {
         code = chaos_watch(chaos);
 
@@ -144,7 +136,7 @@ int chaos_compare_replicas(struct chaos *chaos)
         return EXIT_DONE;
     }
 
-    chaos_puts_pause(&chaos->puts);
+    chaos_writers_stop(&chaos->writers);
     if (chaos->clients != nullptr) {
         chaos_clients_pause(chaos->clients);
     }
@@ -152,7 +144,7 @@ int chaos_compare_replicas(struct chaos *chaos)
     /* The replicas come to rest only if all nodes are connected. */
     bool can_rest = !chaos->ends_early || !chaos->is_excused;
     int code = has_digest && can_rest ? await_rest(chaos) : EXIT_DONE;
-    if (!has_hash || !goes_on(chaos, code)) {
+    if (!has_hash || !chaos_goes_on(chaos, code)) {
         return code;
     }
 

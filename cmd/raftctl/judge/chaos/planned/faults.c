@@ -13,8 +13,9 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "chaos/own_faults.h"
+#include "chaos/act.h"
 #include "chaos/random/apply.h"
+#include "chaos/watch.h"
 
 enum { NAMES_BYTES = 400 };
 
@@ -120,9 +121,7 @@ bool chaos_stage_delay(struct chaos_stage *stage, uint64_t nodes, uint64_t ms)
 
 static bool heal_links(struct chaos_stage *stage, uint64_t fault)
 {
-    char line[32];
-    (void)snprintf(line, sizeof line, "heal f%" PRIu64, fault);
-    stage->code = chaos_act(stage->chaos, line);
+    stage->code = chaos_act(stage->chaos, "heal f%" PRIu64, fault);
     return end_command(stage);
 }
 
@@ -145,31 +144,19 @@ bool chaos_stage_cut_successor(struct chaos_stage *stage)
     return chaos_stage_move_cut(stage, successor);
 }
 
-static bool has_halted_nodes(const struct chaos *chaos)
-{
-    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        if (chaos->nodes[i].until_ms != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool chaos_stage_has_fault(const struct chaos_stage *stage)
 {
-    return stage->chaos->own_fault != 0 || has_halted_nodes(stage->chaos);
+    return stage->chaos->own_fault != 0 || chaos_find_halted(stage->chaos) != 0;
 }
 
 /* verb: "start" or "resume". */
 static bool let_run(struct chaos_stage *stage, const char *verb, uint64_t nodes)
 {
     char names[NAMES_BYTES];
-    char line[NAMES_BYTES + 16] = "";
     write_names(stage, nodes, names);
-    append(line, sizeof line, "%s %s", verb, names);
 
     note_halt(stage, nodes, 0, false);
-    stage->code = chaos_act(stage->chaos, line);
+    stage->code = chaos_act(stage->chaos, "%s %s", verb, names);
     return end_command(stage);
 }
 
@@ -189,7 +176,7 @@ bool chaos_stage_resume(struct chaos_stage *stage, uint64_t nodes)
 
 bool chaos_stage_revive(struct chaos_stage *stage)
 {
-    if (!has_halted_nodes(stage->chaos)) {
+    if (chaos_find_halted(stage->chaos) == 0) {
         return true;
     }
 
@@ -224,9 +211,7 @@ bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
 
 static bool act_on_leader(struct chaos_stage *stage, const char *verb)
 {
-    char line[32] = "";
-    append(line, sizeof line, "%s n%u", verb, stage->leader);
-    stage->code = chaos_act(stage->chaos, line);
+    stage->code = chaos_act(stage->chaos, "%s n%u", verb, stage->leader);
     return end_command(stage);
 }
 

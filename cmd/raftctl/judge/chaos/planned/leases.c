@@ -6,10 +6,12 @@
 #include <sys/param.h>
 
 #include "base/duration.h"
+#include "chaos/act.h"
 #include "chaos/leader.h"
 #include "chaos/planned/rows.h"
 #include "chaos/random/apply.h"
 #include "chaos/setup.h"
+#include "chaos/watch.h"
 
 enum { WATCH_MS = 1000 }; /* enough for several probes and requests on each node */
 
@@ -31,7 +33,7 @@ struct play {
 static bool watch_once(struct play *play, uint64_t end_ms)
 {
     struct chaos *chaos = play->chaos;
-    if (play->code != EXIT_DONE || chaos->child.signal != 0 || chaos_now_ms(chaos) >= end_ms) {
+    if (!chaos_goes_on(chaos, play->code) || chaos_now_ms(chaos) >= end_ms) {
         return false;
     }
 
@@ -74,7 +76,7 @@ static const char *await_turn(struct play *play, enum raft_fault_kind kind)
     while (!is_ready(chaos) && watch_once(play, end_ms)) {
     }
 
-    if (play->code != EXIT_DONE || chaos->child.signal != 0) {
+    if (!chaos_goes_on(chaos, play->code)) {
         return chaos_explain_end(play->code);
     }
     if (chaos_now_ms(chaos) >= latest_ms) {
@@ -93,13 +95,7 @@ static int end_fault(struct chaos *chaos, enum raft_fault_kind kind)
     chaos->own_fault = chaos->last_fault;
     bool is_active = chaos_has_own_fault(chaos);
     chaos->own_fault = 0;
-    if (!is_active) {
-        return EXIT_DONE;
-    }
-
-    char line[32] = "";
-    append(line, sizeof line, "heal f%" PRIu64, chaos->last_fault);
-    return chaos_act(chaos, line);
+    return is_active ? chaos_act(chaos, "heal f%" PRIu64, chaos->last_fault) : EXIT_DONE;
 }
 
 static void play_situation(struct play *play, enum raft_fault_kind kind, struct chaos_row *row)
@@ -123,12 +119,12 @@ static void play_situation(struct play *play, enum raft_fault_kind kind, struct 
 
     watch_until(play, MIN(end_ms, begin_ms + MAX(row->ms, lease_ms) + WATCH_MS));
     const bool has_stayed = view->leader == former;
-    if (play->code == EXIT_DONE && chaos->child.signal == 0) {
+    if (chaos_goes_on(chaos, play->code)) {
         play->code = end_fault(chaos, kind);
     }
     watch_until(play, chaos_now_ms(chaos) + WATCH_MS);
 
-    if (play->code != EXIT_DONE || chaos->child.signal != 0) {
+    if (!chaos_goes_on(chaos, play->code)) {
         append(row->text, sizeof row->text, "%s", chaos_explain_end(play->code));
     } else if (successor != 0) {
         row->result = CHAOS_OK;

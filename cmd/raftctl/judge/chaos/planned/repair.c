@@ -15,6 +15,7 @@
 #include "chaos/planned/requests.h"
 #include "chaos/setup.h"
 #include "chaos/user_faults.h"
+#include "chaos/waiting.h"
 #include "explain/explain_traffic.h"
 #include "view/traffic.h"
 

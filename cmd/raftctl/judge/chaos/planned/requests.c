@@ -16,7 +16,6 @@
 #include "chaos/clients/lost_writes.h"
 
 enum {
-    ANSWER_MS = 1000, /* A request gets at least this time and two election timeouts. */
     ANSWER_MS_MAX = 30 * 1000,
     ROUNDS_MAX = 3 /* of reading back, if the leader changes */
 };
@@ -56,14 +55,9 @@ static bool send_request(const struct client_thread *thread, struct client_reque
                          uint32_t ms, char said[CLIENT_SAID_BYTES])
 {
     const struct situation_clients *clients = thread->pool->context;
-    const struct raft_client_target target = {.only = request->node, .timeout_ms = ms};
-    struct raft_client_answer answer;
-    request->begin_ms = chaos_now_ms(clients->stage->chaos);
-    client_request_send(APP_KV, thread->client, &request->facts, &target, &answer);
-    request->end_ms = chaos_now_ms(clients->stage->chaos);
-
-    bool is_done = client_request_read(request, &answer);
-    client_request_describe(said, is_done, &answer);
+    bool is_done = client_request_run(request, thread->client, ms, said);
+    request->begin_ms -= clients->stage->chaos->begin_ms;
+    request->end_ms -= clients->stage->chaos->begin_ms;
     return is_done;
 }
 
@@ -72,7 +66,7 @@ static bool ask_node(struct situation_clients *clients, struct client_request *r
 {
     /* A short limit finds the node that answers sooner. It grows, so that a slow server is not
      * accused of the timeouts of its client. */
-    uint64_t ms = ANSWER_MS + 2 * chaos_stage_timeout_ms(clients->stage);
+    uint64_t ms = CHAOS_ANSWER_MS + 2 * chaos_stage_timeout_ms(clients->stage);
     ms = MAX(ms, MIN((raft_clock_ms() - clients->trying_ms) / 2, ANSWER_MS_MAX));
 
     char said[CLIENT_SAID_BYTES];
@@ -155,7 +149,7 @@ static bool judge_missing_write(struct situation_clients *clients)
     stage->lacks_writes = true;
 
     /* Without a get, nothing has tested the put of the recipe. */
-    if (chaos->recipe != nullptr && !stage->has_acked && chaos->puts.acked == 0) {
+    if (chaos->recipe != nullptr && !stage->has_acked && chaos->writers.count == 0) {
         return chaos_stage_doubt(stage,
                                  "no put has succeeded: run raftctl put 1 1 to see whether the "
                                  "recipe or the server is at fault",

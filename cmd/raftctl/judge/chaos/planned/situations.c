@@ -20,7 +20,6 @@
 #include "chaos/planned/repair.h"
 #include "chaos/planned/requests.h"
 #include "chaos/planned/votes.h"
-#include "chaos/run.h"
 #include "chaos/setup.h"
 #include "rules/causes.h"
 

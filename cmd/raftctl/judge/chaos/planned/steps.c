@@ -18,6 +18,8 @@
 #include "chaos/planned/rows.h"
 #include "chaos/stopwatch.h"
 #include "chaos/user_faults.h"
+#include "chaos/waiting.h"
+#include "chaos/watch.h"
 #include "explain/explain_traffic.h"
 #include "view/contact.h"
 #include "view/traffic.h"
@@ -202,7 +204,7 @@ static void fail_for_code(struct chaos_stage *stage)
 
 bool chaos_stage_goes_on(struct chaos_stage *stage)
 {
-    if (stage->code == EXIT_DONE && stage->chaos->child.signal == 0) {
+    if (chaos_goes_on(stage->chaos, stage->code)) {
         return true;
     }
 
@@ -234,8 +236,7 @@ static bool is_fault_changed(const struct chaos_stage *stage)
     }
 
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        const struct raft_view_node *node =
-            raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
+        const struct raft_view_node *node = chaos_node(chaos, i);
         if (node == nullptr) {
             return true;
         }

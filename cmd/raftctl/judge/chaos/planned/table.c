@@ -251,7 +251,7 @@ static void play_situation(struct chaos_stage *stage, const struct planned_situa
                            uint64_t limit_ms)
 {
     stage->fault_ms = 0;
-    if (stage->code != EXIT_DONE || stage->chaos->child.signal != 0) {
+    if (!chaos_goes_on(stage->chaos, stage->code)) {
         (void)chaos_stage_skip(stage, "%s", chaos_explain_end(stage->code));
         return;
     }

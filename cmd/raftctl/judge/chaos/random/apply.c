@@ -6,9 +6,8 @@
 
 #include <string.h>
 
+#include "chaos/act.h"
 #include "chaos/needed.h"
-#include "chaos/own_faults.h"
-#include "chaos/run.h"
 
 int chaos_revive_nodes(struct chaos *chaos, bool is_all)
 {
@@ -16,13 +15,9 @@ int chaos_revive_nodes(struct chaos *chaos, bool is_all)
     for (uint32_t i = 0; i < chaos->before.nodes.count && code == EXIT_DONE; i++) {
         if (chaos->nodes[i].until_ms != 0 &&
             (is_all || chaos->nodes[i].until_ms <= chaos_now_ms(chaos))) {
-            char text[32];
-            (void)snprintf(text, sizeof text, "%s n%u",
-                           chaos->nodes[i].is_killed ? "start" : "resume",
-                           chaos->before.nodes.ids[i]);
-
             chaos->nodes[i].until_ms = 0;
-            code = chaos_act(chaos, text);
+            code = chaos_act(chaos, "%s n%u", chaos->nodes[i].is_killed ? "start" : "resume",
+                             chaos->before.nodes.ids[i]);
 
             /* The node may have lost data in its restart, so the clients read all keys again. */
             if (chaos->nodes[i].is_killed) {

@@ -48,11 +48,6 @@ void chaos_disks_choose(struct chaos *chaos, const struct raft_fault_list *list)
     refuse_broken_disks(chaos);
 }
 
-bool chaos_disks_has_cut(const struct chaos *chaos)
-{
-    return chaos->made[RAFT_FAULT_POWER] > 0 || chaos->made[RAFT_FAULT_TORN] > 0;
-}
-
 void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
 {
     struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);

@@ -12,9 +12,6 @@
  * a disk has a fault with which the run cannot be judged. */
 void chaos_disks_choose(struct chaos *chaos, const struct raft_fault_list *list);
 
-/* Has the run cut the power, with or without torn writes? */
-bool chaos_disks_has_cut(const struct chaos *chaos);
-
 /* Names the files that each node has lost in its last power cut with a loss. */
 void chaos_disks_report(const struct chaos *chaos, struct raft_json *json);
 

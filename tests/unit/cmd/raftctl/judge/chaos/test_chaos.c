@@ -347,6 +347,17 @@ static void stale_reads_are_not_judged_and_a_missing_cas_is_not_sent(void **stat
     assert_int_equal(store.cas_count, 0);
 }
 
+static void a_drill_with_stale_reads_overwrites_only_on_demand(void **)
+{
+    store.answers.has_stale_reads = store.answers.avoids_overwrites = true;
+    serve(300);
+    assert_in_range(store.answers.succeeded[RAFT_HISTORY_PUT], 1, 3);
+
+    chaos_answers_demand(&store.answers);
+    serve(300);
+    assert_int_equal(chaos_answers_missing(&store.answers), 0);
+}
+
 /* An answer to a request from before the demand does not show that the cluster works again. */
 static void a_demand_is_not_met_by_earlier_requests(void **state)
 {
@@ -504,6 +515,7 @@ int main(void)
         cmocka_unit_test(exactly_the_chosen_faults_are_drawn),
         STORE_TEST(only_a_clear_answer_counts_as_executed_or_refused),
         STORE_TEST(stale_reads_are_not_judged_and_a_missing_cas_is_not_sent),
+        STORE_TEST(a_drill_with_stale_reads_overwrites_only_on_demand),
         STORE_TEST(a_demand_is_not_met_by_earlier_requests),
         STORE_TEST(a_write_that_is_still_open_explains_a_value),
         STORE_TEST(a_seed_gives_the_same_faults_within_their_limits),

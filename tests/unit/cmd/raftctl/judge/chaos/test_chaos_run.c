@@ -8,10 +8,12 @@
 
 #include "app/kv.h"
 #include "base/process.h"
+#include "chaos/act.h"
 #include "chaos/clients/lost_writes.h"
 #include "chaos/final/catch_up.h"
 #include "chaos/final/liveness.h"
 #include "chaos/planned/table.h"
+#include "chaos/watch.h"
 #include "judge_commands.h"
 #include "unit/cmd/raftctl/judge/chaos/chaos_fixture.h"
 
@@ -75,7 +77,8 @@ struct chaos_clients *chaos_clients_start(struct call *of, const struct raft_tar
     return &clients;
 }
 
-void chaos_writes_start(struct chaos *of, uint64_t for_ms)
+void chaos_writers_start(struct call *of, struct chaos_writers *, const struct raft_target *,
+                         uint64_t for_ms)
 {
     (void)of, (void)for_ms;
 }

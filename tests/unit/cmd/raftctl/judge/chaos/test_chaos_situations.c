@@ -95,12 +95,10 @@ uint64_t client_keys_next(const struct call *of, struct client_keys *keys)
 }
 
 /* The threads of a situation ask only a leader that is cut off or paused, and get no answer. */
-void client_request_send(enum app_kind app, struct raft_client *client,
-                         const struct raft_history_operation *operation,
-                         const struct raft_client_target *target, struct raft_client_answer *answer)
+static void answer_request(const struct raft_history_operation *operation, raft_id node,
+                           struct raft_client_answer *answer)
 {
     static char result[32];
-    (void)app, (void)client;
     *answer = (struct raft_client_answer){.outcome = RAFT_CLIENT_UNKNOWN};
     if (!pthread_equal(pthread_self(), main_thread)) {
         return;
@@ -114,7 +112,7 @@ void client_request_send(enum app_kind app, struct raft_client *client,
         servers.last_write = strlen(world.commands);
         servers.write_ms = world.ms;
     } else if (operation->action == RAFT_HISTORY_PUT ||
-               !servers.reads(target->only, operation->object % 256, &value)) {
+               !servers.reads(node, operation->object % 256, &value)) {
         return;
     } else if (value == 0) {
         result[0] = RAFT_KV_NOT_FOUND;
@@ -122,6 +120,18 @@ void client_request_send(enum app_kind app, struct raft_client *client,
         append(result + 1, sizeof result - 1, "%llu", (unsigned long long)value);
     }
     *answer = (struct raft_client_answer){.result = {result, strlen(result + 1) + 1}};
+}
+
+bool client_request_run(struct client_request *request, struct raft_client *, uint32_t, char *said)
+{
+    struct raft_client_answer answer;
+    request->begin_ms = world.ms;
+    answer_request(&request->facts, request->node, &answer);
+    request->end_ms = world.ms;
+
+    bool is_done = client_request_read(request, &answer);
+    client_request_describe(said, is_done, &answer);
+    return is_done;
 }
 
 static bool is_delayed(void)

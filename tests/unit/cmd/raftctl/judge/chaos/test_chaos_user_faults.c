@@ -5,8 +5,9 @@
  */
 #include <poll.h>
 
+#include "chaos/act.h"
 #include "chaos/final/liveness.h"
-#include "chaos/own_faults.h"
+#include "chaos/watch.h"
 #include "unit/cmd/raftctl/judge/chaos/chaos_fixture.h"
 
 static struct raft_shm_event event;
