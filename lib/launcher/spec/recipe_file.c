@@ -21,6 +21,16 @@ static void append_json_string(struct raft_spec *spec, const char *text, const c
     free(quoted);
 }
 
+static bool has_key(const struct raft_tree *at, const char *key)
+{
+    return at != nullptr && at->key != nullptr && strcmp(at->key, key) == 0;
+}
+
+static bool is_needs(const struct raft_tree *at)
+{
+    return has_key(at, "needs") && at->parent->parent == nullptr;
+}
+
 /* Appends the absolute path of a file. A symbolic link stays: it may be renewed. */
 static void append_file(struct raft_fields *fields, const struct raft_tree *at)
 {
@@ -35,22 +45,13 @@ static void append_file(struct raft_fields *fields, const struct raft_tree *at)
     raft_spec_find_folder(fields->file, folder);
     if (!raft_spec_find_file(folder, at->text, path)) { /* The text may be a pasted key. */
         raft_fields_complain(fields, at,
-                             "expected the path of an existing file, relative to this file");
+                             "expected the path of an existing file, relative to this file%s",
+                             is_needs(at->parent) ? ", or a map such as {like: etcd}" : "");
     } else if (access(path, R_OK) != 0) {
         raft_fields_complain(fields, at, "cannot read %s: %s", path, strerror(errno));
     } else {
         append_json_string(fields->into, path, "");
     }
-}
-
-static bool has_key(const struct raft_tree *at, const char *key)
-{
-    return at != nullptr && at->key != nullptr && strcmp(at->key, key) == 0;
-}
-
-static bool is_needs(const struct raft_tree *at)
-{
-    return has_key(at, "needs") && at->parent->parent == nullptr;
 }
 
 /* Whether this scalar names a file, relative to the cluster file. */

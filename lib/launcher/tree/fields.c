@@ -276,11 +276,13 @@ void raft_fields_show(const struct raft_fields_row *row, const void *from, char 
 
 /* -- maps -------------------------------------------------------------------------------------- */
 
-/* Is it the first word or words of this name, such as "heartbeat" of heartbeat_ms? */
+/* Is it the first word or words of this name, such as "heartbeat" of heartbeat_ms, or its
+ * singular? */
 static bool is_beginning(const char *name, const char *whole)
 {
     size_t bytes = strlen(name);
-    return bytes >= 4 && strncmp(name, whole, bytes) == 0 && whole[bytes] == '_';
+    return bytes >= 4 && strncmp(name, whole, bytes) == 0 &&
+           (whole[bytes] == '_' || strcmp(whole + bytes, "s") == 0);
 }
 
 /* Returns the known name that was most likely meant; nullptr if none is near. */

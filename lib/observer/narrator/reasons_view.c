@@ -318,7 +318,8 @@ static bool explain_application(const struct raft_view *view, struct raft_reason
     }
 
     if (view->health == RAFT_HEALTH_UNKNOWN) {
-        set_advice(reason, "raftctl config shows what the probes read.");
+        set_advice(reason, "raftctl config shows what the probes read. Use the field roles to map "
+                           "a word to leader or follower.");
         return set_reason(reason, RAFT_REASON_STARTING,
                           "The leader is unknown: not every node shows its role.");
     }

@@ -109,3 +109,12 @@ END
   assert_equal "$(tail -n 1 <<< "$output" | jq -c '[.situations[].result]')" '["not_tried","not_tried"]'
   raftctl allow warning
 }
+
+@test "the situations are listed as not tried if there is only one instance" {
+  up_ending 'election_timeout_ms: 200'
+  "$RAFTCTL_BIN" chaos --for 10m > chaos.txt 2>&1 3>&- &
+  until_true grep -q 'the leader is paused' chaos.txt
+  kill -TERM $!
+  wait $! || true # It may have had no time for a fault.
+  assert_equal "$(grep -c 'it needs a second instance' chaos.txt)" 2
+}

@@ -232,6 +232,7 @@ static const struct {
     {"nodes: [{slot: 1}]",
      ":2: nodes[0].slot: unknown field; expected one of id, name, host, port, "
      "port2, port3, port4, port5, port6, http, program, arguments, start"},
+    {"need: {}", ":2: need: unknown field; did you mean needs?"},
     {"nods: 3", ":2: nods: unknown field; did you mean nodes?"},
     {"anything: 3",
      ":2: anything: unknown field; expected one of name, nodes, app, timing, election_timeout_ms, "
