@@ -17,6 +17,7 @@
 #include "base/file.h"
 #include "base/random.h"
 #include "spec/processes.h"
+#include "spec/stored.h"
 
 enum { CHUNK_BYTES = 1 << 30 }; /* sendfile(2) copies at most 2 GiB at a time */
 
@@ -70,12 +71,9 @@ static bool is_original_there(const struct raft_paths *paths, uint64_t cluster,
 
 bool raft_data_is_copy(const struct raft_paths *paths, char original[PATH_MAX])
 {
-    char path[PATH_MAX];
-    char message[256];
     struct raft_spec spec;
 
-    raft_paths_spec(paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, message, sizeof message) != RAFT_OK) {
+    if (!raft_stored_peek(paths, &spec)) {
         original[0] = 0;
         return false;
     }

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "spec/recipe.h"
+#include "spec/stored.h"
 
 void raft_needs_paths(const struct raft_paths *own, const char *cluster, struct raft_paths *paths)
 {
@@ -24,11 +25,9 @@ static enum raft_error read_other(const struct raft_paths *own, const char *clus
                                   struct raft_spec *spec, char *message, size_t message_bytes)
 {
     struct raft_paths paths;
-    char path[PATH_MAX];
     raft_needs_paths(own, cluster, &paths);
-    raft_paths_spec(&paths, path, sizeof path);
 
-    return raft_spec_read(path, spec, message, message_bytes);
+    return raft_stored_load(&paths, spec, message, message_bytes);
 }
 
 enum raft_error raft_needs_read(const struct raft_paths *own, const struct raft_spec *application,

@@ -224,7 +224,7 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
         *end = 0; /* cuts the file name; "" if stderr has no path */
         snprintf(path, sizeof path, "/proc/%d/root%s/cluster.json", (int)pid, folder);
         /* Consecutive processes often belong to one cluster: read its file only once. */
-        is_found = strcmp(folder, last_folder) != 0 && raft_stored_peek(path, &spec) &&
+        is_found = strcmp(folder, last_folder) != 0 && raft_stored_peek_file(path, &spec) &&
                    spec.cluster == cluster;
         snprintf(last_folder, sizeof last_folder, "%s", folder);
     }

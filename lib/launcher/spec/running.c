@@ -26,6 +26,7 @@
 #include "spec/lock.h"
 #include "spec/processes.h"
 #include "spec/spec.h"
+#include "spec/stored.h"
 
 enum {
     AWAIT_MS = 10000, /* for a supervisor that starts or ends */
@@ -547,8 +548,7 @@ bool raft_running_is_left(const struct raft_paths *paths)
     struct raft_spec spec;
     struct raft_shm *shm = nullptr;
     struct raft_shm_cluster cluster;
-    raft_paths_spec(paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, message, sizeof message) != RAFT_OK) {
+    if (!raft_stored_peek(paths, &spec)) {
         return false;
     }
 
@@ -593,12 +593,8 @@ static bool find_table_descriptor(pid_t pid, char *path, size_t bytes)
 
 bool raft_running_is_connected(const struct raft_paths *paths)
 {
-    char path[PATH_MAX];
-    char unused[256];
     struct raft_spec *spec = raft_malloc(sizeof *spec);
-    raft_paths_spec(paths, path, sizeof path);
-    bool is_connected = raft_spec_read(path, spec, unused, sizeof unused) == RAFT_OK &&
-                        raft_spec_is_connected(spec);
+    bool is_connected = raft_stored_peek(paths, spec) && raft_spec_is_connected(spec);
     free(spec);
     return is_connected;
 }

@@ -179,7 +179,30 @@ enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, 
     return raft_stored_write(path, &json, message, message_bytes);
 }
 
-bool raft_stored_peek(const char *path, struct raft_spec *spec)
+enum raft_error raft_stored_load(const struct raft_paths *paths, struct raft_spec *spec,
+                                 char *message, size_t message_bytes)
+{
+    char path[PATH_MAX];
+    raft_paths_spec(paths, path, sizeof path);
+    return raft_spec_read(path, spec, message, message_bytes);
+}
+
+enum raft_error raft_stored_save(const struct raft_paths *paths, const struct raft_spec *spec,
+                                 char *message, size_t message_bytes)
+{
+    char path[PATH_MAX];
+    raft_paths_spec(paths, path, sizeof path);
+    return raft_spec_write(path, spec, message, message_bytes);
+}
+
+bool raft_stored_peek(const struct raft_paths *paths, struct raft_spec *spec)
+{
+    char path[PATH_MAX];
+    raft_paths_spec(paths, path, sizeof path);
+    return raft_stored_peek_file(path, spec);
+}
+
+bool raft_stored_peek_file(const char *path, struct raft_spec *spec)
 {
     struct stat about;
     if (stat(path, &about) != 0 || !S_ISREG(about.st_mode)) {

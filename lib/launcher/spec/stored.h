@@ -5,7 +5,11 @@
 #ifndef RAFT_CLUSTER_STORED_H
 #define RAFT_CLUSTER_STORED_H
 
-#include "tree/fields.h"
+#include "spec/paths.h"
+#include "spec/spec.h"
+
+struct raft_fields_rows;
+struct raft_json;
 
 enum { RAFT_STORED_BYTES_MAX = 1024 * 1024 };
 
@@ -23,10 +27,15 @@ enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows,
 enum raft_error raft_stored_write(const char *path, struct raft_json **json, char *message,
                                   size_t message_bytes);
 
-struct raft_spec;
+/* As raft_spec_read() and raft_spec_write(), for the cluster.json of this cluster. */
+enum raft_error raft_stored_load(const struct raft_paths *paths, struct raft_spec *spec,
+                                 char *message, size_t message_bytes);
+enum raft_error raft_stored_save(const struct raft_paths *paths, const struct raft_spec *spec,
+                                 char *message, size_t message_bytes);
 
 /* Reads a cluster.json on which the caller does not depend. So it reports nothing, and never waits,
  * as it would for a pipe. */
-[[nodiscard]] bool raft_stored_peek(const char *path, struct raft_spec *spec);
+[[nodiscard]] bool raft_stored_peek(const struct raft_paths *paths, struct raft_spec *spec);
+[[nodiscard]] bool raft_stored_peek_file(const char *path, struct raft_spec *spec);
 
 #endif

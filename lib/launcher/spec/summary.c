@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/words.h"
 #include "spec/recipe.h"
+#include "spec/stored.h"
 #include "spec/timing.h"
 
 /* The name may end with a version, as python3.11 does. */
@@ -78,11 +79,9 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths, uint64_t t
 {
     struct raft_summary summary = {.program = ""};
     struct raft_spec spec;
-    char path[PATH_MAX];
     char why[256];
 
-    raft_paths_spec(paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK) {
+    if (!raft_stored_peek(paths, &spec)) {
         return summary;
     }
 

@@ -11,6 +11,7 @@
 #include "shm/cause.h"
 #include "shm/run.h"
 #include "spec/restoring.h"
+#include "spec/stored.h"
 #include "supervisor/audit.h"
 #include "supervisor/children.h"
 #include "supervisor/members.h"
@@ -21,9 +22,7 @@
 static bool read_members(struct raft_supervisor *supervisor, char *why, size_t why_bytes)
 {
     static struct raft_spec stored; /* large */
-    char path[PATH_MAX];
-    raft_paths_spec(&supervisor->paths, path, sizeof path);
-    if (raft_spec_read(path, &stored, why, why_bytes) != RAFT_OK) {
+    if (raft_stored_load(&supervisor->paths, &stored, why, why_bytes) != RAFT_OK) {
         return false;
     }
 

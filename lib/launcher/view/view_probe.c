@@ -11,6 +11,7 @@
 #include "control/control.h"
 #include "raft/config.h"
 #include "spec/processes.h"
+#include "spec/stored.h"
 #include "view/view.h"
 
 enum {
@@ -57,11 +58,8 @@ void raft_view_probe(const struct raft_paths *paths, struct raft_view *view)
 /* Reads the nodes from cluster.json. If it cannot be read, add_process() finds those that run. */
 static void read_cluster_file(const struct raft_paths *paths, struct raft_view *view)
 {
-    char path[PATH_MAX];
-    char message[256];
     struct raft_spec spec;
-    raft_paths_spec(paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, message, sizeof message) != RAFT_OK) {
+    if (!raft_stored_peek(paths, &spec)) {
         return;
     }
 

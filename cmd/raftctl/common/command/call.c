@@ -23,6 +23,7 @@
 #include "process/process.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
+#include "spec/stored.h"
 #include "supervisor/owner.h"
 #include "supervisor/spawn.h"
 #include "view/checks.h"
@@ -149,11 +150,9 @@ int exit_of_errno(int number)
 
 int call_spec(const struct call *call, struct raft_spec *spec)
 {
-    char path[PATH_MAX];
     char message[PATH_MAX + 64] = "";
-    raft_paths_spec(&call->paths, path, sizeof path);
 
-    enum raft_error error = raft_spec_read(path, spec, message, sizeof message);
+    enum raft_error error = raft_stored_load(&call->paths, spec, message, sizeof message);
     snprintf(spec->name, sizeof spec->name, "%s", call->paths.name); /* the folder may be renamed */
     return error == RAFT_OK ? EXIT_DONE : complain(call, exit_of(error), "%s", message);
 }
@@ -256,11 +255,9 @@ static const struct raft_recipe_step *find_step(const struct call *call)
 {
     static struct raft_recipe recipe;
     static struct raft_spec spec;
-    char path[PATH_MAX];
     char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
 
-    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK || !raft_spec_runs_servers(&spec) ||
+    if (!raft_stored_peek(&call->paths, &spec) || !raft_spec_runs_servers(&spec) ||
         raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) != RAFT_OK) {
         return nullptr;
     }
@@ -295,10 +292,7 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
     }
 
     struct raft_spec spec;
-    char path[PATH_MAX];
-    char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    if (needs_own && raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK) {
+    if (needs_own && raft_stored_peek(&call->paths, &spec)) {
         bool is_server = (raft_recipe_lacks(&spec) & RAFT_CAN_ASK_LEADER) != 0;
 
         /* Neither a server nor a user's program supports this command, so the advice to start the
@@ -396,13 +390,9 @@ int call_own_nodes(const struct call *call)
 void call_refuse_embedded(const struct call *call)
 {
     static struct raft_spec spec;
-    char path[PATH_MAX];
-    char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
 
     /* The command itself reports a cluster that is missing or damaged. */
-    if (raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK &&
-        raft_spec_kind(&spec) == RAFT_KIND_EMBEDDED) {
+    if (raft_stored_peek(&call->paths, &spec) && raft_spec_kind(&spec) == RAFT_KIND_EMBEDDED) {
         must(refuse_kind(call, EXIT_USAGE, RAFT_KIND_EMBEDDED));
     }
 }

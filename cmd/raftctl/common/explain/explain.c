@@ -45,9 +45,7 @@ void explain_slow_motion(const struct raft_view *view, const char *indent, FILE 
 uint64_t explain_additions(const struct call *call, const char *indent)
 {
     static struct raft_spec spec; /* too large for a stack */
-    char path[PATH_MAX];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    if (!raft_stored_peek(path, &spec) || raft_spec_is_connected(&spec)) {
+    if (!raft_stored_peek(&call->paths, &spec) || raft_spec_is_connected(&spec)) {
         return 0;
     }
 

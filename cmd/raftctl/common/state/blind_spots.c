@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "spec/recipe.h"
+#include "spec/stored.h"
 
 enum : uint32_t {
     ALL_CHECKS = (1U << RAFT_LIVE_COUNT) - 1,
@@ -116,12 +117,10 @@ static struct blind_spots find_for_servers(const struct call *call)
 {
     static struct raft_spec spec; /* static because they are large */
     static struct raft_recipe recipe;
-    char path[PATH_MAX];
     char why[256];
 
     /* A test may have deleted the cluster's files. */
-    raft_paths_spec(&call->paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK ||
+    if (!raft_stored_peek(&call->paths, &spec) ||
         raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) != RAFT_OK) {
         return (struct blind_spots){};
     }

@@ -13,6 +13,7 @@
 #include "project/clusters.h"
 #include "run_commands.h"
 #include "spec/recipe_access.h"
+#include "spec/stored.h"
 #include "spec/variant.h"
 
 #define PREFIX "scratch-"
@@ -46,7 +47,6 @@ int scratch_start(const struct call *call, const struct raft_spec *variant,
     static struct raft_spec spec;
     const struct raft_paths *paths = &scratch->call.paths;
     char name[RAFT_CLUSTER_NAME_MAX + 1];
-    char path[PATH_MAX];
     char message[2 * PATH_MAX] = "";
 
     do {
@@ -66,8 +66,7 @@ int scratch_start(const struct call *call, const struct raft_spec *variant,
         error = raft_paths_make_data(paths, message, sizeof message);
     }
     if (error == RAFT_OK) {
-        raft_paths_spec(paths, path, sizeof path);
-        error = raft_spec_write(path, &spec, message, sizeof message);
+        error = raft_stored_save(paths, &spec, message, sizeof message);
     }
     if (error != RAFT_OK) {
         return complain(call, exit_of(error), "%s", message);

@@ -12,6 +12,7 @@
 #include "project/subject.h"
 #include "simulate/sim_stories.h"
 #include "spec/recipe.h"
+#include "spec/stored.h"
 
 /* A story's own directory is not searched: the story may come from a stranger's bug report, and so
  * may a cluster file beside it. */
@@ -89,15 +90,12 @@ static void refuse_environment(const struct call *call)
     static struct raft_spec spec; /* too large for a stack */
     const char *name = getenv("RAFTCTL_CLUSTER");
     struct raft_paths paths;
-    char path[PATH_MAX];
     char why[256];
     if (name == nullptr || raft_paths_for(name, &paths, why, sizeof why) != RAFT_OK) {
         return;
     }
 
-    raft_paths_spec(&paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK &&
-        raft_spec_kind(&spec) != RAFT_KIND_BUILT_IN) {
+    if (raft_stored_peek(&paths, &spec) && raft_spec_kind(&spec) != RAFT_KIND_BUILT_IN) {
         fatal(call, EXIT_USAGE,
               "RAFTCTL_CLUSTER does not choose what sim tests; add -c %s to test the program of "
               "that cluster, or unset the variable to test raftctl's own Raft",

@@ -344,9 +344,7 @@ int lock_take(struct call *call, struct lock_request request)
 static uint64_t read_id(const struct call *call)
 {
     static struct raft_spec spec; /* large */
-    char path[PATH_MAX];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    return raft_stored_peek(path, &spec) ? spec.cluster : 0;
+    return raft_stored_peek(&call->paths, &spec) ? spec.cluster : 0;
 }
 
 void lock_note(const struct call *call)

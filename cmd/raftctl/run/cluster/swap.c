@@ -22,6 +22,7 @@
 #include "disk/full.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
+#include "spec/stored.h"
 #include "supervisor/supervisor.h"
 
 /* While this file exists, the messages of etcd are not checked. It describes the present data. */
@@ -220,10 +221,8 @@ static void mark_empty_nodes(const struct call *call, const char *recovered)
 
 void swap_write_spec(const struct call *call, const struct raft_spec *spec)
 {
-    char path[PATH_MAX];
     char message[PATH_MAX + 256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    must_succeed(call, raft_spec_write(path, spec, message, sizeof message), message);
+    must_succeed(call, raft_stored_save(&call->paths, spec, message, sizeof message), message);
 }
 
 /* For servers: keeps the description of the previous data, and takes what describes the restored

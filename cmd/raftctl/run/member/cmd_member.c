@@ -26,6 +26,7 @@
 #include "nodes/own_command.h"
 #include "raft/config.h"
 #include "spec/restoring.h"
+#include "spec/stored.h"
 
 static void check_member(struct call *call);
 static int run_member(struct call *call);
@@ -672,12 +673,9 @@ static void admit_servers(struct call *call)
 {
     static struct raft_spec spec;
     static struct command for_servers;
-    char path[PATH_MAX];
-    char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
 
     call->command = &command_member;
-    if (raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK && raft_spec_runs_servers(&spec)) {
+    if (raft_stored_peek(&call->paths, &spec) && raft_spec_runs_servers(&spec)) {
         for_servers = command_member;
         for_servers.flags &= ~(unsigned)COMMAND_OWN_NODES;
         call->command = &for_servers;

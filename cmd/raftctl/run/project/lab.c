@@ -12,6 +12,7 @@
 #include "base/words.h"
 #include "children/node_program.h"
 #include "spec/program.h"
+#include "spec/stored.h"
 
 #define SCRIPT  "share/raftctl/lab/build.sh"
 #define PROGRAM "lab/raft" /* in the data folder; the nodes run one level below it */
@@ -102,14 +103,8 @@ void lab_plan(const struct call *call, const char *folder, bool is_new,
 /* Reads the program and the folder of the cluster's lab; false: it has none. */
 static bool read_lab(const struct call *call, char program[PATH_MAX], char folder[PATH_MAX])
 {
-    char path[PATH_MAX];
-    char message[256];
     struct raft_spec spec;
-    struct stat status;
-    raft_paths_spec(&call->paths, path, sizeof path);
-    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && /* A pipe could block. */
-           raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK &&
-           lab_folder(spec.program, folder) &&
+    return raft_stored_peek(&call->paths, &spec) && lab_folder(spec.program, folder) &&
            snprintf(program, PATH_MAX, "%s/" PROGRAM, call->paths.data) < PATH_MAX;
 }
 

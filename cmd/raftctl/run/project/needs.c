@@ -19,19 +19,11 @@
 static struct raft_spec own;
 static struct raft_spec other;
 
-static bool read_own(const struct call *call)
-{
-    char path[PATH_MAX];
-    raft_paths_spec(&call->paths, path, sizeof path);
-
-    return raft_stored_peek(path, &own);
-}
-
 /* Lists the needs whose description is read with this result. */
 static struct needed_clusters list_needs(const struct call *call, enum raft_error result)
 {
     struct needed_clusters needs = {};
-    if (!read_own(call)) {
+    if (!raft_stored_peek(&call->paths, &own)) {
         return needs;
     }
 
@@ -88,8 +80,10 @@ uint32_t needs_find_slot(const struct raft_view *view, const char *need, raft_id
 
 const char *needs_find_application(const struct call *call)
 {
-    return read_own(call) && raft_needs_read_application(&call->paths, &own, &other) ? own.needed_by
-                                                                                     : nullptr;
+    return raft_stored_peek(&call->paths, &own) &&
+                   raft_needs_read_application(&call->paths, &own, &other)
+               ? own.needed_by
+               : nullptr;
 }
 
 void needs_refuse_needed(const struct call *call)

@@ -6,6 +6,7 @@
 
 #include "project/cluster_file.h"
 #include "project/project.h"
+#include "spec/stored.h"
 
 bool subject_is_on_command_line(const struct call *call)
 {
@@ -91,15 +92,13 @@ static bool read_outside_test(const char *name, struct raft_spec *spec)
 {
     const char *home = getenv(PROJECT_HOME_VARIABLE);
     struct raft_paths paths;
-    char path[PATH_MAX];
     char why[256];
     if (home == nullptr ||
         raft_paths_in(home[0] != '\0' ? home : nullptr, name, &paths, why, sizeof why) != RAFT_OK) {
         return false;
     }
 
-    raft_paths_spec(&paths, path, sizeof path);
-    return raft_spec_read(path, spec, why, sizeof why) == RAFT_OK;
+    return raft_stored_peek(&paths, spec);
 }
 
 /* A test cannot take the program from the user's cluster: it would then test something else on

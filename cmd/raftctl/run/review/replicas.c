@@ -15,6 +15,7 @@
 #include "data/ask.h"
 #include "shm/reach.h"
 #include "spec/recipe_order.h"
+#include "spec/stored.h"
 
 /* Two readings are not comparable if a compaction falls between them, so there are some rounds. */
 enum { ROUNDS = 3, POSITION_MS = 3000, WHY_BYTES = 320 };
@@ -400,10 +401,8 @@ static const struct raft_recipe *find_recipe(struct call *call)
     }
 
     /* A test may have deleted the cluster's files. */
-    char path[PATH_MAX];
     char why[WHY_BYTES];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK ||
+    if (!raft_stored_peek(&call->paths, &spec) ||
         raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) != RAFT_OK) {
         return nullptr;
     }

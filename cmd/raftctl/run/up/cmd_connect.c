@@ -16,6 +16,7 @@
 #include "project/clusters.h"
 #include "project/project.h"
 #include "spec/recipe.h"
+#include "spec/stored.h"
 #include "state/probes_print.h"
 #include "state/status_json.h"
 #include "state/status_table.h"
@@ -222,7 +223,6 @@ static void start_watchers(struct up *up)
     const struct call *call = up->call;
     const struct raft_spec_options options = {
         .name = call->paths.name, .file = up->file, .restart_crash = true, .sockets = &up->sockets};
-    char path[PATH_MAX];
     char message[2 * PATH_MAX];
 
     must_succeed(call, raft_spec_make(&options, &spec, message, sizeof message), message);
@@ -233,8 +233,7 @@ static void start_watchers(struct up *up)
               call->paths.data);
     }
 
-    raft_paths_spec(&call->paths, path, sizeof path);
-    must_succeed(call, raft_spec_write(path, &spec, message, sizeof message), message);
+    must_succeed(call, raft_stored_save(&call->paths, &spec, message, sizeof message), message);
     project_record_creation(call, nullptr);
     up_start_supervisor(up, false);
 }

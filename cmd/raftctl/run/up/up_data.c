@@ -15,6 +15,7 @@
 #include "spec/data_copy.h"
 #include "spec/program.h"
 #include "spec/recipe_access.h"
+#include "spec/stored.h"
 #include "spec/timing.h"
 #include "supervisor/ports.h"
 #include "up/up_commands.h"
@@ -34,20 +35,16 @@ void up_remove_empty(const struct call *call)
 /* Unlike call_spec(), this keeps the stored name, which may be that of a renamed folder. */
 static void read_spec(const struct call *call, struct raft_spec *spec)
 {
-    char path[PATH_MAX];
     char message[MESSAGE_BYTES] = "";
-    raft_paths_spec(&call->paths, path, sizeof path);
-    must_succeed(call, raft_spec_read(path, spec, message, sizeof message), message);
+    must_succeed(call, raft_stored_load(&call->paths, spec, message, sizeof message), message);
 }
 
 /* Every command would refuse an invalid description, so it is not stored. */
 static void write_spec(const struct call *call, const struct raft_spec *spec)
 {
-    char path[PATH_MAX];
     char message[MESSAGE_BYTES] = "";
-    raft_paths_spec(&call->paths, path, sizeof path);
     must_succeed(call, raft_spec_check(spec, message, sizeof message), message);
-    must_succeed(call, raft_spec_write(path, spec, message, sizeof message), message);
+    must_succeed(call, raft_stored_save(&call->paths, spec, message, sizeof message), message);
 }
 
 /* -- a new cluster ------------------------------------------------------------------------------*/
@@ -184,9 +181,7 @@ static enum raft_error make_files(struct up *up, char *message, size_t message_b
 
     /* cluster.json is written last, because the cluster exists as soon as that file does. */
     if (error == RAFT_OK) {
-        char path[PATH_MAX];
-        raft_paths_spec(&up->call->paths, path, sizeof path);
-        error = raft_spec_write(path, &spec, message, message_bytes);
+        error = raft_stored_save(&up->call->paths, &spec, message, message_bytes);
     }
 
     if (error != RAFT_OK) {

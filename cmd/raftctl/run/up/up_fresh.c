@@ -15,6 +15,7 @@
 #include "project/project.h"
 #include "project/recipes.h"
 #include "spec/program.h"
+#include "spec/stored.h"
 #include "spec/timing.h"
 
 enum { TEXT_BYTES = 4096 };
@@ -230,13 +231,9 @@ void up_warn_of_dropped_settings(const struct up *up)
 {
     static struct raft_spec stored;
     const struct call *call = up->call;
-    char path[PATH_MAX];
-    char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
 
     /* --fresh is also the way out of a damaged cluster. */
-    if (raft_spec_read(path, &stored, why, sizeof why) != RAFT_OK ||
-        raft_spec_is_connected(&stored)) {
+    if (!raft_stored_peek(&call->paths, &stored) || raft_spec_is_connected(&stored)) {
         return;
     }
 

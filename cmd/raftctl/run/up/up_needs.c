@@ -25,6 +25,7 @@
 #include "spec/needs.h"
 #include "spec/recipe.h"
 #include "spec/reserve.h"
+#include "spec/stored.h"
 
 #define NEEDED_BY_VARIABLE "RAFTCTL_NEEDED_BY"
 
@@ -58,10 +59,8 @@ enum raft_error up_mark_needed(const struct up *up, struct raft_spec *spec, char
     }
 
     struct raft_paths paths;
-    char path[PATH_MAX];
     raft_needs_paths(&up->call->paths, up->needed_by, &paths);
-    raft_paths_spec(&paths, path, sizeof path);
-    enum raft_error error = raft_spec_read(path, &application, message, message_bytes);
+    enum raft_error error = raft_stored_load(&paths, &application, message, message_bytes);
 
     raft_text_format(spec->needed_by, sizeof spec->needed_by, "%s", up->needed_by);
     spec->needed_by_id = application.cluster;
@@ -77,13 +76,11 @@ void up_refuse_recipe(struct up *up)
         needs_refuse_needed(call);
     }
 
-    char path[PATH_MAX];
     char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
     if (up->file != nullptr) {
         application = up->file->spec;
     } else if (options_given(&call->options, "fresh") ||
-               raft_spec_read(path, &application, why, sizeof why) != RAFT_OK) {
+               !raft_stored_peek(&call->paths, &application)) {
         return;
     }
 

@@ -17,6 +17,7 @@
 #include "base/units.h"
 #include "cluster/remove.h"
 #include "disk/ended.h"
+#include "spec/stored.h"
 
 static void write_marker_path(const struct call *call, char path[PATH_MAX])
 {
@@ -102,14 +103,6 @@ static bool is_unstarted(const struct call *call, const struct raft_spec *spec)
     return true;
 }
 
-static bool read_spec(const struct call *call, struct raft_spec *spec)
-{
-    char path[PATH_MAX];
-    char message[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    return raft_spec_read(path, spec, message, sizeof message) == RAFT_OK;
-}
-
 static bool names_program(const struct up *up)
 {
     return up->program[0] != 0 || up->file != nullptr || options_given(&up->call->options, "lab");
@@ -126,7 +119,8 @@ void up_check_unstarted(struct up *up)
 {
     static struct raft_spec spec;
     struct call *call = up->call;
-    up->is_unstarted = call_exists(call) && read_spec(call, &spec) && is_unstarted(call, &spec);
+    up->is_unstarted =
+        call_exists(call) && raft_stored_peek(&call->paths, &spec) && is_unstarted(call, &spec);
     if (!up->is_unstarted) {
         return;
     }

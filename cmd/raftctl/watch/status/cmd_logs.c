@@ -19,6 +19,7 @@
 #include "command/arguments.h"
 #include "command/command.h"
 #include "output/print.h"
+#include "spec/stored.h"
 #include "status/line_time.h"
 #include "status/since.h"
 #include "supervisor/process_log.h"
@@ -132,10 +133,7 @@ static void add_node(const struct call *call, struct sources *sources, raft_id i
 static void add_new_members(const struct call *call, struct sources *sources)
 {
     struct raft_spec spec;
-    char path[PATH_MAX];
-    char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK) {
+    if (!raft_stored_peek(&call->paths, &spec)) {
         return; /* The cluster is being deleted. */
     }
 

@@ -15,6 +15,7 @@
 #include "narrator/watch.h"
 #include "shm/history.h"
 #include "spec/spec.h"
+#include "spec/stored.h"
 #include "state/followed_table.h"
 #include "top/actions.h"
 #include "top/fetcher.h"
@@ -53,11 +54,8 @@ struct top_live {
 static void read_settings(struct top_live *live, struct top_model *model)
 {
     static struct raft_spec spec;
-    char path[PATH_MAX];
-    char message[256];
-    raft_paths_spec(&live->paths, path, sizeof path);
 
-    if (raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK) {
+    if (raft_stored_peek(&live->paths, &spec)) {
         model->follows_paper = !raft_spec_is_foreign(&spec) && !spec.pre_vote && !spec.check_quorum;
         top_needed_open(&live->needed, &live->paths, &spec, model);
     }

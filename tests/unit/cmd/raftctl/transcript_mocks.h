@@ -25,6 +25,7 @@
 #include "review/period.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
+#include "spec/stored.h"
 #include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"
 #include "unit/cmd/raftctl/transcript_state.h"
@@ -99,6 +100,17 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
         spec->nodes[spec->nodes_count].id = world.view.nodes[spec->nodes_count].id;
     }
     return RAFT_OK;
+}
+
+enum raft_error raft_stored_load(const struct raft_paths *, struct raft_spec *spec, char *message,
+                                 size_t message_bytes)
+{
+    return raft_spec_read(nullptr, spec, message, message_bytes);
+}
+
+bool raft_stored_peek(const struct raft_paths *, struct raft_spec *spec)
+{
+    return raft_spec_read(nullptr, spec, nullptr, 0) == RAFT_OK;
 }
 
 enum raft_error raft_paths_read_key(const struct raft_paths *paths, struct raft_keys *keys,

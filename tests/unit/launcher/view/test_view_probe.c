@@ -14,7 +14,7 @@
 
 #include "control/control.h"
 #include "spec/processes.h"
-#include "spec/spec.h"
+#include "spec/stored.h"
 #include "view/fields.h"
 
 static struct raft_view view;
@@ -22,10 +22,8 @@ static bool has_file;
 static const char *answers[10]; /* by id, with ' for each "; nullptr = the node does not answer */
 
 /* The file has n2, n4 and n6. */
-enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *message,
-                               size_t message_bytes)
+bool raft_stored_peek(const struct raft_paths *, struct raft_spec *spec)
 {
-    snprintf(message, message_bytes, "%s", path);
     *spec = (struct raft_spec){.nodes_count = 3, .election_timeout = 700, .heartbeat_interval = 70};
     for (uint32_t i = 0; i < 3; i++) {
         spec->nodes[i] =
@@ -35,7 +33,7 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
                                     .http = {.host = "127.0.0.3", .port = (uint16_t)(20 + i)}};
     }
     snprintf(spec->nodes[1].name, sizeof spec->nodes[1].name, "beta");
-    return has_file ? RAFT_OK : RAFT_NOT_FOUND;
+    return has_file;
 }
 
 /* n2 runs, n4 is paused, and n6 is down. n8 runs, but is not in the file. A pid is 100 + id. */
