@@ -292,9 +292,8 @@ struct raft_fixed_flag raft_command_find_conflict(const char *fixed, const char 
 
 static void add_fixed_flags(const struct raft_spec *spec, char *flags, size_t bytes)
 {
-    char why[WHY_BYTES];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    if (recipe != nullptr) {
         raft_text_append(flags, bytes, " %s", recipe->fixed);
     }
     free(recipe);
@@ -375,9 +374,8 @@ enum raft_error raft_command_check_refused(const struct raft_spec *spec, const c
 static void read_once_flags(const struct raft_spec *spec, char flags[RAFT_RECIPE_RULE_BYTES])
 {
     flags[0] = 0;
-    char why[WHY_BYTES];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    if (recipe != nullptr) {
         /* A recipe of etcd may be older than the field. */
         bool is_implied = recipe->is_etcd && recipe->once[0] == 0;
         raft_text_format(flags, RAFT_RECIPE_RULE_BYTES, "%s",

@@ -278,6 +278,10 @@ struct raft_recipe {
 enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
                                  struct raft_recipe *recipe, char *message, size_t message_bytes);
 
+/* Does the same without a message. Returns nullptr for an invalid recipe, which is reported where
+ * it is used. The caller frees the result. */
+struct raft_recipe *raft_recipe_peek(const struct raft_spec *spec);
+
 /* Returns what the nodes of a cluster cannot do, as a mask of shm/node_kinds.h. */
 uint32_t raft_recipe_lacks(const struct raft_spec *spec);
 
@@ -312,7 +316,9 @@ bool raft_recipe_has_new_group(const struct raft_recipe *recipe);
 
 bool raft_recipe_has_digest(const struct raft_recipe *recipe);
 
-/* Returns whether some probe has this rule. */
+/* Returns the first probe that has this rule, or nullptr. */
+const struct raft_recipe_step *raft_recipe_find_probe(const struct raft_recipe *recipe,
+                                                      enum raft_recipe_rule rule);
 bool raft_recipe_has_rule(const struct raft_recipe *recipe, enum raft_recipe_rule rule);
 
 /* Returns the key of a step, such as "add". */

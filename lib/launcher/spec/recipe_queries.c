@@ -23,14 +23,31 @@ const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe 
     return strcmp(name, "transfer") == 0 ? &recipe->transfer : nullptr;
 }
 
-bool raft_recipe_has_rule(const struct raft_recipe *recipe, enum raft_recipe_rule rule)
+struct raft_recipe *raft_recipe_peek(const struct raft_spec *spec)
+{
+    char unused[256];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    if (raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) != RAFT_OK) {
+        free(recipe);
+        return nullptr;
+    }
+    return recipe;
+}
+
+const struct raft_recipe_step *raft_recipe_find_probe(const struct raft_recipe *recipe,
+                                                      enum raft_recipe_rule rule)
 {
     for (uint32_t i = 0; i < recipe->probes_count; i++) {
         if (recipe->probes[i].rules[rule][0] != 0) {
-            return true;
+            return &recipe->probes[i];
         }
     }
-    return false;
+    return nullptr;
+}
+
+bool raft_recipe_has_rule(const struct raft_recipe *recipe, enum raft_recipe_rule rule)
+{
+    return raft_recipe_find_probe(recipe, rule) != nullptr;
 }
 
 bool raft_recipe_has_new_group(const struct raft_recipe *recipe)
@@ -51,34 +68,29 @@ bool raft_recipe_changes_members(const struct raft_recipe *recipe)
 
 bool raft_recipe_has_tls(const struct raft_spec *spec)
 {
-    char why[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool has_tls = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK &&
-                   (recipe->tls_ca[0] != 0 || recipe->tls_cert[0] != 0);
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    bool has_tls = recipe != nullptr && (recipe->tls_ca[0] != 0 || recipe->tls_cert[0] != 0);
     free(recipe);
     return has_tls;
 }
 
 bool raft_recipe_is_etcd(const struct raft_spec *spec)
 {
-    char why[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_etcd =
-        raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK && recipe->is_etcd;
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    bool is_etcd = recipe != nullptr && recipe->is_etcd;
     free(recipe);
     return is_etcd;
 }
 
 uint32_t raft_recipe_lacks(const struct raft_spec *spec)
 {
-    char why[256];
     uint32_t abilities = RAFT_CAN_ALL & ~raft_kinds[raft_spec_kind(spec)].lacks;
     if (!raft_spec_has_recipe(spec)) {
         return RAFT_CAN_ALL & ~abilities;
     }
 
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    if (recipe != nullptr) {
         if (spec->is_embedded && recipe->put.source != RAFT_RECIPE_NONE) {
             abilities &= ~(uint32_t)(RAFT_CAN_TAKE_COMMANDS | RAFT_CAN_DEDUPLICATE |
                                      RAFT_CAN_SHOW_VALUE | RAFT_CAN_REDIRECT);

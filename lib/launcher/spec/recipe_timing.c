@@ -45,23 +45,18 @@ static uint32_t find_timed(const struct raft_recipe_pairs *pairs)
 
 bool raft_recipe_can_change_timing(const struct raft_spec *spec)
 {
-    char why[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool can_change = raft_recipe_takes_timing(spec) &&
-                      raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK &&
-                      find_timed(&recipe->files) == 0;
+    struct raft_recipe *recipe = raft_recipe_takes_timing(spec) ? raft_recipe_peek(spec) : nullptr;
+    bool can_change = recipe != nullptr && find_timed(&recipe->files) == 0;
     free(recipe);
     return can_change;
 }
 
 bool raft_recipe_is_timing_overridden(const struct raft_spec *spec)
 {
-    char why[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_read = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK;
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
 
     bool is_overridden = false;
-    for (uint32_t i = 0; is_read && i < spec->nodes_count; i++) {
+    for (uint32_t i = 0; recipe != nullptr && i < spec->nodes_count; i++) {
         const struct raft_recipe_words words = {recipe, spec, .node = &spec->nodes[i]};
         is_overridden |= (find_timed(&recipe->env) & ~raft_recipe_select_variables(&words)) != 0;
     }
@@ -128,13 +123,10 @@ raft_time raft_recipe_node_timeout(const struct raft_recipe_words *words)
 
 raft_time raft_recipe_election_timeout(const struct raft_spec *spec)
 {
-    char why[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_read = raft_recipe_takes_timing(spec) &&
-                   raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK;
+    struct raft_recipe *recipe = raft_recipe_takes_timing(spec) ? raft_recipe_peek(spec) : nullptr;
 
     raft_time shortest = spec->election_timeout;
-    for (uint32_t i = 0; is_read && i < spec->nodes_count; i++) {
+    for (uint32_t i = 0; recipe != nullptr && i < spec->nodes_count; i++) {
         const struct raft_recipe_words words = {recipe, spec, &spec->nodes[i], .folder = ""};
         raft_time timeout = raft_recipe_node_timeout(&words);
         if (i == 0 || timeout < shortest) {

@@ -263,10 +263,8 @@ static const char *find_program_problem(const struct raft_spec *spec)
 
 static bool has_helper(const struct raft_spec *spec)
 {
-    char unused[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_found = raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK &&
-                    recipe->helper[0] != 0;
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    bool is_found = recipe != nullptr && recipe->helper[0] != 0;
     free(recipe);
     return is_found;
 }
@@ -302,21 +300,22 @@ static const char *find_server_problem(const struct raft_spec *spec)
 /* A recipe that is malformed is reported later. */
 static const char *find_service_problem(const struct raft_spec *spec)
 {
-    char unused[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_read = raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK;
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    if (recipe == nullptr) {
+        return nullptr;
+    }
 
     const char *problem = nullptr;
-    if (is_read && (recipe->probes_count > 0 || recipe->wire != RAFT_RECIPE_AUTO)) {
+    if (recipe->probes_count > 0 || recipe->wire != RAFT_RECIPE_AUTO) {
         problem = "embedded: the node reports its own state, so omit probe and wire";
-    } else if (is_read && recipe->put.source == RAFT_RECIPE_NONE &&
+    } else if (recipe->put.source == RAFT_RECIPE_NONE &&
                (recipe->get.source != RAFT_RECIPE_NONE || recipe->cas.source != RAFT_RECIPE_NONE)) {
         problem = "embedded: get and cas need a put step too";
-    } else if (is_read && (recipe->helper[0] != 0 || recipe->list.source != RAFT_RECIPE_NONE)) {
+    } else if (recipe->helper[0] != 0 || recipe->list.source != RAFT_RECIPE_NONE) {
         problem = "embedded: only socket servers can have helper and list; omit these fields";
-    } else if (is_read && (recipe->intended_exit.has_code || recipe->intended_exit.log[0] != 0)) {
+    } else if (recipe->intended_exit.has_code || recipe->intended_exit.log[0] != 0) {
         problem = "embedded: only socket servers and applications can have intended_exit; omit it";
-    } else if (is_read && recipe->owner_only) {
+    } else if (recipe->owner_only) {
         problem = "embedded: raftctl can guard only the ports of socket servers; omit owner_only";
     }
 
@@ -387,10 +386,8 @@ static uint32_t find_nodes_max(const struct raft_spec *spec)
         return RAFT_NODES_MAX;
     }
 
-    char unused[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_read = raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK;
-    uint32_t most = is_read ? raft_recipe_nodes_max(recipe) : RAFT_NODES_MAX;
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    uint32_t most = recipe != nullptr ? raft_recipe_nodes_max(recipe) : RAFT_NODES_MAX;
     free(recipe);
     return most;
 }

@@ -171,10 +171,8 @@ static struct raft_recipe *read_recipe(const struct raft_spec *spec)
     }
 
     /* The node itself reports a recipe that is malformed. */
-    char unused[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    if (raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) != RAFT_OK ||
-        recipe->helper[0] == 0) {
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    if (recipe == nullptr || recipe->helper[0] == 0) {
         free(recipe);
         return nullptr;
     }

@@ -39,13 +39,8 @@ static bool decodes_etcd(const struct raft_spec *spec, const struct raft_recipe 
 /* The first probe that has the rule supplies its value. */
 static bool asks_for(const struct raft_recipe *recipe, enum raft_recipe_rule rule)
 {
-    for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        const struct raft_recipe_step *probe = &recipe->probes[i];
-        if (probe->rules[rule][0] != '\0') {
-            return probe->source != RAFT_RECIPE_FILE;
-        }
-    }
-    return false;
+    const struct raft_recipe_step *probe = raft_recipe_find_probe(recipe, rule);
+    return probe != nullptr && probe->source != RAFT_RECIPE_FILE;
 }
 
 static struct blind_spots find_for_probes(const struct raft_spec *spec,

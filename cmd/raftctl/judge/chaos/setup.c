@@ -171,12 +171,8 @@ bool chaos_has_data(const struct raft_recipe *recipe)
 
 bool chaos_has_roles_from_log(const struct raft_recipe *recipe)
 {
-    for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        if (recipe->probes[i].rules[RAFT_RECIPE_ROLE][0] != 0) {
-            return recipe->probes[i].source == RAFT_RECIPE_FILE;
-        }
-    }
-    return false;
+    const struct raft_recipe_step *probe = raft_recipe_find_probe(recipe, RAFT_RECIPE_ROLE);
+    return probe != nullptr && probe->source == RAFT_RECIPE_FILE;
 }
 
 bool chaos_can_put(const struct chaos *chaos)

@@ -10,6 +10,7 @@
 #include "faults/line.h"
 #include "inject/disk_faults.h"
 #include "output/print.h"
+#include "project/recipes.h"
 #include "spec/recipe.h"
 #include "spec/summary.h"
 #include "spec/variant.h"
@@ -278,22 +279,11 @@ static void note_command(const char *const *words, struct failover_result *resul
     result->runs.normal_ms = NAN;
 }
 
-static const struct raft_recipe_step *find_probe(const struct raft_recipe *recipe,
-                                                 enum raft_recipe_rule rule)
-{
-    for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        if (recipe->probes[i].rules[rule][0] != 0) {
-            return &recipe->probes[i];
-        }
-    }
-    return nullptr;
-}
-
 /* The output and the traffic of a server are read at once. Other files and requests are polled. */
 static void read_recipe(const struct raft_recipe *recipe, struct failover_subject *subject)
 {
-    const struct raft_recipe_step *leader = find_probe(recipe, RAFT_RECIPE_LEADER);
-    const struct raft_recipe_step *role = find_probe(recipe, RAFT_RECIPE_ROLE);
+    const struct raft_recipe_step *leader = raft_recipe_find_probe(recipe, RAFT_RECIPE_LEADER);
+    const struct raft_recipe_step *role = raft_recipe_find_probe(recipe, RAFT_RECIPE_ROLE);
     if (role == nullptr) {
         role = leader;
     }
@@ -312,9 +302,7 @@ static void read_recipe(const struct raft_recipe *recipe, struct failover_subjec
 int failover_subject_open(struct failover_subject *subject, const struct failover_plan *plan)
 {
     static struct raft_spec spec;
-    static struct raft_recipe recipe;
     struct call *call = subject->call;
-    char why[512];
     int code = call_open(call, false);
     if (code == EXIT_DONE) {
         code = check_cluster(subject);
@@ -335,8 +323,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
     subject->can_write = true;
     subject->can_read = strcmp(spec.app, "kv") == 0;
     if (!raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS)) {
-        must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
-        read_recipe(&recipe, subject);
+        read_recipe(recipes_read_stored(call), subject);
     }
 
     subject->result->timeout_ms = plan->timeout_ms;

@@ -14,6 +14,7 @@
 #include "data/write_trace.h"
 #include "explain/explain.h"
 #include "explain/inactive_nodes.h"
+#include "project/recipes.h"
 #include "serializer/base64.h"
 #include "shm/gate.h"
 #include "spec/recipe.h"
@@ -362,30 +363,26 @@ static void check_app(const struct call *call)
 
 void ask_check_recipe(struct call *call, const char *verb)
 {
-    static struct raft_recipe recipe;
-    static struct raft_spec spec;
-    char why[512];
     must(call_open(call, false));
     if (raft_view_can(call->view, RAFT_CAN_TAKE_COMMANDS) ||
         strcmp(ask_find_app(call), "kv") != 0) {
         return;
     }
 
-    must(call_spec(call, &spec));
-    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+    const struct raft_recipe *recipe = recipes_read_stored(call);
 
     const struct raft_recipe_step *step = nullptr;
     if (strcmp(verb, "put") == 0) {
-        step = &recipe.put;
+        step = &recipe->put;
     } else if (strcmp(verb, "get") == 0) {
-        step = &recipe.get;
+        step = &recipe->get;
     } else if (strcmp(verb, "cas") == 0) {
-        step = &recipe.cas;
+        step = &recipe->cas;
     }
 
     if (step == nullptr || step->source == RAFT_RECIPE_NONE) {
         fatal(call, EXIT_USAGE,
-              recipe.has_rest
+              recipe->has_rest
                   ? "cluster %s is remote, and its HTTP API does not support %s"
                   : "the recipe of cluster %s does not define %s (see raftctl help recipes)",
               call->paths.name, verb);

@@ -14,6 +14,7 @@
 #include "data/client_keys.h"
 #include "data/client_pool.h"
 #include "data/workload.h"
+#include "project/recipes.h"
 #include "shm/gate.h"
 #include "shm/run.h"
 #include "spec/recipe.h"
@@ -169,16 +170,12 @@ static void run_thread(struct client_thread *thread)
 
 static bool can_timekeeper(const struct call *call)
 {
-    static struct raft_recipe recipe; /* large */
-    static struct raft_spec spec;
-    char why[512];
     if (!raft_view_runs_servers(call->view)) {
         return false;
     }
 
-    must(call_spec(call, &spec));
-    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
-    return recipe.put.source != RAFT_RECIPE_NONE && recipe.put.source != RAFT_RECIPE_COMMAND;
+    const struct raft_recipe *recipe = recipes_read_stored(call);
+    return recipe->put.source != RAFT_RECIPE_NONE && recipe->put.source != RAFT_RECIPE_COMMAND;
 }
 
 struct timekeeper *timekeeper_start(struct call *call, const char *key, uint64_t pause_us)

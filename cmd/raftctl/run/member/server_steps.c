@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "data/ask.h"
+#include "project/recipes.h"
 #include "spec/recipe.h"
 #include "spec/recipe_order.h"
 
@@ -99,16 +100,6 @@ void server_steps_snapshot(struct call *call, raft_id id, uint32_t timeout_ms)
     print_change(call, call->answer, &target, "n%u has completed the snapshot step", id);
 }
 
-static bool names_successor(struct call *call)
-{
-    static struct raft_recipe recipe;
-    static struct raft_spec spec;
-    char why[512];
-    must(call_spec(call, &spec));
-    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
-    return raft_recipe_names_successor(&recipe);
-}
-
 /* A server shows no logs to compare, so any running voter may do. A known follower is preferred. */
 raft_id server_steps_choose_successor(const struct raft_view *view)
 {
@@ -131,7 +122,7 @@ raft_id server_steps_choose_successor(const struct raft_view *view)
 
 void server_steps_transfer(struct call *call, raft_id to, uint32_t timeout_ms)
 {
-    if (to != 0 && !names_successor(call)) {
+    if (to != 0 && !raft_recipe_names_successor(recipes_read_stored(call))) {
         fatal(call, EXIT_USAGE,
               "the recipe's transfer step does not name the new leader; add a placeholder such as "
               "{to.id} to it, or omit n%u",

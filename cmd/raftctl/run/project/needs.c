@@ -80,10 +80,9 @@ uint32_t needs_find_slot(const struct raft_view *view, const char *need, raft_id
 
 const char *needs_find_application(const struct call *call)
 {
-    return raft_stored_peek(&call->paths, &own) &&
-                   raft_needs_read_application(&call->paths, &own, &other)
-               ? own.needed_by
-               : nullptr;
+    bool is_needed = raft_stored_peek(&call->paths, &own) &&
+                     raft_needs_read_application(&call->paths, &own, &other);
+    return is_needed ? own.needed_by : nullptr;
 }
 
 void needs_refuse_needed(const struct call *call)

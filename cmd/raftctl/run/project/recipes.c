@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "children/node_program.h"
 #include "spec/paths.h"
-#include "spec/recipe.h"
 
 bool recipes_find(const char *name, char path[PATH_MAX])
 {
@@ -42,4 +41,15 @@ void recipes_list(const char *joint, char text[RECIPES_TEXT])
         free(entries[i]);
     }
     free(entries);
+}
+
+const struct raft_recipe *recipes_read_stored(const struct call *call)
+{
+    static struct raft_spec spec; /* Both are too large for a stack. */
+    static struct raft_recipe recipe;
+    char why[512];
+
+    must(call_spec(call, &spec));
+    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+    return &recipe;
 }

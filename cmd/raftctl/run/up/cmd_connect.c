@@ -118,15 +118,11 @@ static void require_cluster_rule(const struct call *call, const char *path,
 {
     static struct raft_recipe recipe;
     char message[PATH_MAX + 256];
-    uint32_t i = 0;
     must_succeed(call, raft_recipe_read(spec, path, &recipe, message, sizeof message), message);
 
-    while (i < recipe.probes_count && recipe.probes[i].rules[RAFT_RECIPE_CLUSTER][0] == 0) {
-        i++;
-    }
-
     /* A probe that reads a local file does not show which server responds at the address. */
-    if (i == recipe.probes_count || recipe.probes[i].source == RAFT_RECIPE_FILE) {
+    const struct raft_recipe_step *probe = raft_recipe_find_probe(&recipe, RAFT_RECIPE_CLUSTER);
+    if (probe == nullptr || probe->source == RAFT_RECIPE_FILE) {
         fatal(call, EXIT_USAGE,
               "%s has no \"cluster\" rule in a probe that sends a request, so raftctl cannot "
               "detect a server that belongs to a different cluster. Add one (see raftctl help "

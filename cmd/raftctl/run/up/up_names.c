@@ -125,10 +125,8 @@ const char *up_refuse_names(const struct up *up, const struct raft_spec *spec)
 
 const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec)
 {
-    /* An invalid recipe is reported where it is used. */
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    char why[256];
-    bool is_read = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK;
+    struct raft_recipe *recipe = raft_recipe_peek(spec);
+    bool is_read = recipe != nullptr;
     bool has_grpc = is_read && raft_grpc_is_used(recipe);
     bool is_decoded = is_read && raft_spec_kind(spec) == RAFT_KIND_SERVER && recipe->taps_traffic;
     const char *refusal = is_read ? refuse_steps(up, spec, recipe) : nullptr;

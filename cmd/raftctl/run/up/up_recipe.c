@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/quote.h"
 #include "inject/disk_faults.h"
+#include "project/recipes.h"
 #include "spec/recipe.h"
 
 enum { SYNC_MS = 30000 };
@@ -146,31 +147,20 @@ static bool starts_same_servers(const struct raft_recipe *a, const struct raft_r
 
 void up_say_notices(const struct call *call)
 {
-    static struct raft_spec spec;
-    static struct raft_recipe recipe;
-    char why[256];
-    must(call_spec(call, &spec));
-    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+    const struct raft_recipe *recipe = recipes_read_stored(call);
 
-    if (recipe.tuning[0] != 0) {
-        say(call, "%s", recipe.tuning);
+    if (recipe->tuning[0] != 0) {
+        say(call, "%s", recipe->tuning);
     }
-    if (recipe.notice[0] != 0) {
-        say(call, "%s", recipe.notice);
+    if (recipe->notice[0] != 0) {
+        say(call, "%s", recipe->notice);
     }
 }
 
 void up_sync_disks(struct call *call)
 {
-    static struct raft_spec spec;
-    static struct raft_recipe recipe;
     struct raft_target nodes;
-    char why[256];
-
-    must(call_spec(call, &spec));
-    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
-
-    if (recipe.sync_at_up && disk_faults_are_on(call)) {
+    if (recipes_read_stored(call)->sync_at_up && disk_faults_are_on(call)) {
         struct raft_json *request = request_new(call, "sync");
         must(call_target(call, "all", &nodes));
         request_add_nodes(request, &nodes);
