@@ -225,7 +225,7 @@ static bool flush_lane(struct raft_tcp_links *links, const struct raft_tcp_link 
 
     raft_time now = *links->peers->shaper->now;
     size_t burst = raft_link_burst(&quality);
-    raft_time turn = raft_pace_find_turn(&lane->pace, queue, &quality, now);
+    raft_time turn = raft_pace_update_turn(&lane->pace, queue, &quality, now);
     links->has_paced = true;
 
     while (raft_stream_has_queue(stream) && turn <= now) {

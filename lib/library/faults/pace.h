@@ -14,9 +14,10 @@ struct raft_pace {
     bool is_backlogged; /* more bytes were waiting for that burst */
 };
 
-/* Returns when the stream may queue its next burst. That is earlier if the link has widened. */
-raft_time raft_pace_find_turn(struct raft_pace *pace, struct raft_link_queue *queue,
-                              const struct raft_link *link, raft_time now);
+/* Adapts `leaves` to the link's present bandwidth, and returns it. At that time the stream may
+ * queue its next burst. */
+raft_time raft_pace_update_turn(struct raft_pace *pace, struct raft_link_queue *queue,
+                                const struct raft_link *link, raft_time now);
 
 struct raft_pace_burst {
     size_t bytes;

@@ -26,6 +26,8 @@ static bool is_spared(const struct raft *r, const struct raft_peer *peer);
 static bool may_send(const struct raft *r, const struct raft_peer *peer);
 static void send_entries(struct raft *r, struct raft_peer *peer);
 static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer);
+static bool needs_comparison(const struct raft *r, const struct raft_peer *peer);
+static bool is_comparing(const struct raft *r, const struct raft_peer *peer);
 static void offer_snapshot(struct raft *r, struct raft_peer *peer);
 static void send_heartbeat(struct raft *r, struct raft_peer *peer, raft_index prev);
 static bool has_unsent_commit(const struct raft *r, const struct raft_peer *peer);
@@ -275,32 +277,46 @@ static void send_entries(struct raft *r, struct raft_peer *peer)
  *
  * The snapshot would replace the peer's entries from `next` on. If a disk has gone back to an old
  * state, the peer may have committed another entry there, and have the only copy of some writes. A
- * heartbeat with our entry as prev lets it notice this conflict.
- *
- * The first `if` chooses that entry, peer->compared, and moves `next` behind it. The second one
- * ends the comparison if the peer has confirmed the entry, `next` has moved, or its term is
- * gone. */
+ * heartbeat with our entry as prev lets it notice this conflict. */
 static bool probe_before_snapshot(struct raft *r, struct raft_peer *peer)
 {
-    /* A peer that has not replied yet may have any entry. One that reports a loss has nothing to
-     * compare. */
-    bool may_have_entry =
-        !peer->replied || (peer->last >= peer->next && peer->last != RAFT_LAST_LOST);
-    if (may_have_entry && (peer->compared == 0 || peer->next < peer->compared) &&
-        raft_terms_knows(&r->log_terms, peer->next)) {
+    if (needs_comparison(r, peer)) {
         peer->compared = peer->next;
         raft_peer_probe(r, peer, peer->next + 1);
         peer->probe = r->next_id - r->as_leader.first_id;
     }
 
-    if (peer->compared <= peer->match || peer->compared != peer->next - 1 ||
-        !raft_terms_knows(&r->log_terms, peer->compared)) {
+    if (!is_comparing(r, peer)) {
         return false;
     }
 
     send_heartbeat(r, peer, peer->compared);
     peer->waiting = true;
     return true;
+}
+
+/* Whether the peer should compare the entry `next`, the first one that the snapshot would replace.
+ */
+static bool needs_comparison(const struct raft *r, const struct raft_peer *peer)
+{
+    /* A peer that has not replied yet may have any entry. One that reports a loss has nothing to
+     * compare. */
+    bool may_have_entry =
+        !peer->replied || (peer->last >= peer->next && peer->last != RAFT_LAST_LOST);
+
+    /* A second comparison is needed only if a rejection has moved `next` below the first. */
+    bool is_new = peer->compared == 0 || peer->next < peer->compared;
+
+    return may_have_entry && is_new && raft_terms_knows(&r->log_terms, peer->next);
+}
+
+/* Whether the peer has yet to answer the comparison, and we still know the term to ask with. */
+static bool is_comparing(const struct raft *r, const struct raft_peer *peer)
+{
+    bool is_confirmed = peer->compared <= peer->match;
+    bool has_moved_on = peer->next - 1 != peer->compared;
+
+    return !is_confirmed && !has_moved_on && raft_terms_knows(&r->log_terms, peer->compared);
 }
 
 /* Raft paper 7: a follower gets the snapshot if the leader has already discarded the entries it

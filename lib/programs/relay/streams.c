@@ -251,7 +251,7 @@ static bool has_turn(struct raft_relay *relay, struct raft_relay_connection *con
     }
 
     struct raft_link_queue *queue = raft_relay_find_queue(relay, from, to);
-    raft_time turn = raft_pace_find_turn(&connection->pace, queue, link, relay->now);
+    raft_time turn = raft_pace_update_turn(&connection->pace, queue, link, relay->now);
     return raft_relay_is_due(relay, &(struct raft_link){{0}}, find_departure(connection, turn), 0);
 }
 
