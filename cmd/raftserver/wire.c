@@ -316,11 +316,7 @@ void wire_explain(const struct raft_node *, struct raft_packet *packet)
     uint64_t connection;
     if (packet->kind == RAFT_PACKET_LINE && packet->line.text.bytes > 0) {
         (void)read_packet(packet, &connection, &message);
-        packet->line.meaning = raft_program_shown(&message.common);
-        if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
-            packet->line.meaning.append.entries =
-                nullptr; /* They are freed now; their count stays. */
-        }
+        packet->line.meaning = raft_program_summary(&message.common);
         raft_program_message_finish(&message.common);
     }
 }

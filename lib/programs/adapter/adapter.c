@@ -278,11 +278,8 @@ void raft_adapter_explain(const struct raft_node *node, struct raft_packet *pack
 
     packet->line.meaning =
         parse_line((const struct raft_adapter *)node, packet->line.text, &message)
-            ? raft_program_shown(&message)
+            ? raft_program_summary(&message)
             : (struct raft_message){.id = 0};
-    if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
-        packet->line.meaning.append.entries = nullptr; /* They are freed now; their count stays. */
-    }
 
     raft_program_message_finish(&message);
 }

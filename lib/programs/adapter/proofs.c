@@ -162,10 +162,7 @@ void raft_adapter_remember_decoded(struct raft_adapter *adapter,
 
     struct kept_message *kept = keep(adapter, &proof);
     kept->is_decoded = true;
-    kept->shown = raft_program_shown(message);
-    if (kept->type == RAFT_MESSAGE_APPEND) {
-        kept->shown.append.entries = nullptr;
-    }
+    kept->shown = raft_program_summary(message);
     raft_adapter_note_unread(adapter, &proof);
 }
 

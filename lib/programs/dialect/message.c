@@ -237,6 +237,15 @@ struct raft_message raft_program_shown(const struct raft_program_message *messag
     return shown;
 }
 
+struct raft_message raft_program_summary(const struct raft_program_message *message)
+{
+    struct raft_message summary = raft_program_shown(message);
+    if (summary.type == RAFT_MESSAGE_APPEND) {
+        summary.append.entries = nullptr;
+    }
+    return summary;
+}
+
 void raft_program_message_finish(struct raft_program_message *message)
 {
     raft_json_free(&message->json);

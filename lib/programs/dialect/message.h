@@ -84,5 +84,7 @@ char *raft_program_add_id(struct raft_span line, uint64_t id);
 
 /* Returns the meaning for observers, with RAFT_UNREAD (raft/known.h) for what is missing. */
 struct raft_message raft_program_shown(const struct raft_program_message *message);
+/* The same with only the count of an append's entries, so that it can outlive the message. */
+struct raft_message raft_program_summary(const struct raft_program_message *message);
 
 #endif

@@ -77,9 +77,8 @@ static void take_piece(void *context, struct raft_span, struct raft_etcd_message
     give_to_facts(node, message);
 
     const struct raft_message *meaning = &message->common.meaning;
-    stream->newest = raft_program_shown(&message->common);
+    stream->newest = raft_program_summary(&message->common);
     if (meaning->type == RAFT_MESSAGE_APPEND) {
-        stream->newest.append.entries = nullptr; /* They are freed now; their count stays. */
         raft_guest_claim_term(node, meaning->term);
     }
 
