@@ -4,19 +4,8 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "faults/clients.h"
 #include "faults/split.h"
-
-/* The links of nodes that do not exist yet do not count. */
-static bool has_link_without(const struct raft_fault *fault, uint64_t slots)
-{
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        uint64_t other_ends = fault->row[slot] & ~slots & ~RAFT_FAULT_LATER_BIT;
-        if ((slots >> slot & 1) == 0 && other_ends != 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 struct raft_aim raft_faults_aim(const struct raft_faults *faults, uint64_t slots)
 {
@@ -27,7 +16,7 @@ struct raft_aim raft_faults_aim(const struct raft_faults *faults, uint64_t slots
             continue;
         }
 
-        if (has_link_without(fault, slots)) {
+        if (raft_fault_has_link_without(fault, slots)) {
             aim.reaching |= UINT64_C(1) << i;
         } else {
             aim.aimed |= UINT64_C(1) << i;
