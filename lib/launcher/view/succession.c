@@ -2,8 +2,7 @@
 /* Finds when a leader stops working, and who follows it. succession.h defines "works" and
  * "interruption". A voter "supports" the leader while it can answer, is not cut off from it, and
  * has not left it. An "act" is an event that stops or restores the leader from outside, such as a
- * kill, a cut or a heal. A "repair" is an act that ends an interruption. A leader is "hit" if it is
- * killed, stopped, paused or cut off.
+ * kill, a cut or a heal. A "repair" is an act that ends an interruption.
  *
  * The last elected leader is in one of these states. Any election starts over at the first.
  *
@@ -34,6 +33,7 @@
 #include "raft/effect.h"
 #include "shm/event_fields.h"
 #include "shm/timers.h"
+#include "view/hit.h"
 
 /* A server that reports no contact may begin an election so many timeouts after a repair, and
  * still have heard nothing since the fault. */
@@ -870,36 +870,6 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
     return has_predecessor && succession->last.cause != RAFT_FAILOVER_RESTORE;
 }
 
-static void note_hit(struct raft_succession *succession, struct raft_leadership leader)
-{
-    if (leader.id != 0 && (leader.term == 0 || leader.term >= succession->hit.term)) {
-        succession->hit = leader;
-    }
-}
-
-static void find_hit(struct raft_succession *succession, const struct step *step)
-{
-    const struct raft_shm_event *event = step->event;
-    bool halts = event->type == RAFT_SHM_EVENT_PROCESS &&
-                 event->process.state != RAFT_SHM_PROCESS_UP &&
-                 event->process.state != RAFT_SHM_PROCESS_STARTING &&
-                 event->data.change != RAFT_SHM_CHANGE_WATCHER;
-    bool cuts = event->type == RAFT_SHM_EVENT_FAULT && event->fault.is_made &&
-                (raft_reading_is_cut_off(step->reading, step->leader) ||
-                 event->data.lossy_node == succession->leader.id);
-
-    bool loses_need = event->data.change == RAFT_SHM_CHANGE_NEEDS &&
-                      step->leader->lack.kind >= RAFT_SHM_LACKS_LINK;
-
-    if (event->type == RAFT_SHM_EVENT_COMMAND) {
-        succession->at_command = succession->leader;
-    } else if (cuts || loses_need || (halts && event->node == succession->leader.id)) {
-        note_hit(succession, succession->leader);
-    } else if (halts && event->node == succession->at_command.id) {
-        note_hit(succession, succession->at_command); /* It has handed over before its exit. */
-    }
-}
-
 static void note_freeze(struct raft_succession *succession, const struct step *step)
 {
     const struct raft_shm_event *event = step->event;
@@ -955,7 +925,7 @@ bool raft_succession_event(struct raft_succession *succession, const struct raft
     }
 
     if (step.leader != nullptr && may_matter(&step)) {
-        find_hit(succession, &step);
+        raft_hit_note_event(succession, reading, event);
         watch_leader(succession, &step);
     }
 
@@ -994,34 +964,4 @@ bool raft_succession_resume(struct raft_succession *succession, const struct raf
     }
     succession->repairs_count = 0;
     return has_ended;
-}
-
-/* -- the view -----------------------------------------------------------------------------------*/
-
-static struct raft_leadership leadership_of(const struct raft_view_node *node)
-{
-    return (struct raft_leadership){node->id,
-                                    raft_view_knows(node, RAFT_KNOWN_TERM) ? node->node.term : 0};
-}
-
-bool raft_succession_is_done(struct raft_succession *succession, const struct raft_view *view)
-{
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        if (node->has_record && node->node.role == RAFT_ROLE_LEADER &&
-            (!raft_view_is_up(node) || node->is_silent || raft_view_is_cut_off(view, node->id))) {
-            note_hit(succession, leadership_of(node));
-        }
-    }
-
-    const struct raft_view_node *node = raft_view_find(view, view->leader);
-    const struct raft_leadership *hit = &succession->hit;
-    if (node == nullptr || hit->id == 0 || raft_view_is_cut_off(view, node->id)) {
-        return false;
-    }
-
-    struct raft_leadership leader = leadership_of(node);
-
-    /* If a term is not known, only another id shows a new leader. */
-    return leader.term != 0 && hit->term != 0 ? leader.term > hit->term : leader.id != hit->id;
 }
