@@ -11,6 +11,7 @@
 #include "shm/clients.h"
 #include "supervisor/missed_clients.h"
 #include "view/clients.h"
+#include "view/needs.h"
 
 /* The slots in the status table of an application. */
 struct ends {
@@ -45,19 +46,6 @@ static struct ends read_ends(const struct raft_shm *shm, const raft_id ids[RAFT_
     return ends;
 }
 
-/* Returns the slots of the needed cluster with this name. */
-static uint64_t find_members(const struct ends *ends, const char *need)
-{
-    uint64_t slots = 0;
-    for (uint64_t left = ends->needed.slots; left != 0; left &= left - 1) {
-        const char *name = ends->needed.names[__builtin_ctzll(left)];
-        if (strncmp(name, need, strlen(need)) == 0 && name[strlen(need)] == '/') {
-            slots |= left & -left;
-        }
-    }
-    return slots;
-}
-
 static uint64_t find_dialled(const struct ends *ends, uint32_t slot, uint64_t since_fault)
 {
     return raft_shm_client_contacted(ends->shm, slot, ends->ids, RAFT_SHM_CONTACT_TCP, since_fault);
@@ -72,7 +60,7 @@ static uint64_t find_used(const struct raft_spec *spec, const struct ends *ends,
     uint64_t during = find_dialled(ends, slot, fault);
 
     for (uint32_t need = 0; need < spec->needs_count; need++) {
-        uint64_t members = find_members(ends, spec->needs[need].name);
+        uint64_t members = raft_view_find_need_slots(&ends->needed, spec->needs[need].name);
         if ((during & members) != 0) {
             used &= during | ~members;
         }
@@ -144,7 +132,7 @@ void raft_missed_needs_check_reached(struct raft_supervisor *supervisor)
 
     for (uint32_t need = 0; need < supervisor->spec.needs_count; need++) {
         const char *name = supervisor->spec.needs[need].name;
-        uint64_t members = find_members(&ends, name);
+        uint64_t members = raft_view_find_need_slots(&ends.needed, name);
         if ((members & broken) == 0 || (members & reached) != 0) {
             continue;
         }

@@ -147,3 +147,15 @@ void raft_view_describe_lack(const struct raft_lack *lack, raft_id id, bool is_p
 
     raft_text_format(text, bytes, "%s %s no majority", lack->need, has);
 }
+
+uint64_t raft_view_find_need_slots(const struct raft_fault_clients *needed, const char *need)
+{
+    uint64_t slots = 0;
+    for (uint64_t left = needed->slots; left != 0; left &= left - 1) {
+        const char *name = needed->names[__builtin_ctzll(left)];
+        if (raft_text_starts_with(name, need) && name[strlen(need)] == '/') {
+            slots |= left & -left;
+        }
+    }
+    return slots;
+}

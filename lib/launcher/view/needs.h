@@ -15,6 +15,9 @@
 /* Judges a node in the view of a needed cluster. */
 enum raft_shm_standing raft_view_find_standing(const struct raft_view *view, raft_id id);
 
+/* Returns the slots that the nodes of the need with this name have in the application's table. */
+uint64_t raft_view_find_need_slots(const struct raft_fault_clients *needed, const char *need);
+
 /* Fills `needed`, `has_needed_trouble` and each node's `lack`, after the faults and the clients. */
 void raft_view_read_needs(const struct raft_shm *shm, struct raft_view *view);
 

@@ -25,6 +25,7 @@
 #include "supervisor/requests.h"
 #include "view/checks.h"
 #include "view/missed.h"
+#include "view/needs.h"
 #include "waiting/successor.h"
 
 enum { TIMEOUT_MS = 30000, PING_MS = 5000 };
@@ -488,20 +489,6 @@ static void print_total(const struct call *call, const struct raft_fault *fault)
         on_any == on_all ? "" : "up to ", text, ids);
 }
 
-/* Returns the slots in the application's table of the nodes of one needed cluster. */
-static uint64_t find_slots_of(const struct raft_view *view, const struct needed_cluster *need)
-{
-    uint64_t slots = 0;
-    for (uint64_t left = view->needed.slots; left != 0; left &= left - 1) {
-        const char *name = view->needed.names[__builtin_ctzll(left)];
-        if (raft_text_starts_with(name, need->name) && name[strlen(need->name)] == '/') {
-            slots |= left & -left;
-        }
-    }
-
-    return slots;
-}
-
 /* Ends the program if the fault affects a needed cluster that cannot have it. With is_made, waits
  * instead until the clocks of its nodes have changed. */
 static void visit_needed(const struct call *call, const struct raft_fault *fault,
@@ -513,7 +500,8 @@ static void visit_needed(const struct call *call, const struct raft_fault *fault
 
     const struct needed_clusters needs = needs_list(call);
     for (uint32_t i = 0; i < needs.count; i++) {
-        if ((raft_fault_slots(fault) & find_slots_of(call->view, &needs.list[i])) == 0) {
+        uint64_t slots = raft_view_find_need_slots(&call->view->needed, needs.list[i].name);
+        if ((raft_fault_slots(fault) & slots) == 0) {
             continue;
         }
 
