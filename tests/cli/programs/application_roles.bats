@@ -38,7 +38,7 @@ is_running() { ! is_stopped "$1"; }
   wait_for leader=n2
   run -0 raftctl timeline
   refute_output --regexp 'quorum|median 0'
-  assert_output --partial 'not in the median: 3 '
+  assert_output --partial 'whose successor led already'
 }
 
 @test "an instance that leads while it stops causes an overlap" {
