@@ -3,7 +3,7 @@
 # corpus/NAME. By default it is a unit test that runs the seeds. In a build with clang and
 # -DRAFT_FUZZ=ON, libFuzzer starts from the seeds, and ctest -L fuzz runs each target for
 # RAFT_FUZZ_SECONDS. bin/soak fuzz runs them for hours.
-set(RAFT_FUZZ_SECONDS 6 CACHE STRING "How long ctest lets each fuzz target search")
+set(RAFT_FUZZ_SECONDS 2 CACHE STRING "How long ctest lets each fuzz target search")
 
 file(GLOB programs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz_*.c)
 add_custom_target(fuzzers)

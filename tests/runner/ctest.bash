@@ -6,6 +6,7 @@ select_tests() {
   local filter
   filter=$(print_filter)
   selection=(--test-dir "${trees[$1]}" -C house --fixture-exclude-any programs -L "^($2)\$" ${filter:+-R "$filter"})
+  [[ -z $excluded ]] || selection+=(-LE "^$excluded\$")
 }
 
 # count_ctest LOG LABEL: prints the numbers of passed, failed and skipped tests, and records the skipped ones. A program

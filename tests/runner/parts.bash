@@ -33,12 +33,16 @@ choose() {
     choose rest-bats
     ;;
   rest-bats) choose_tagged -L quick ;;
-  # explore runs only the core, and runtimes repeats two programs of unit, so the sanitizers would see no further code.
-  sanitized) labels+=(unit conformance story regression power recording) ;;
+  # The sanitizers would see no further code in the other suites: explore runs only the core, recording plays every story,
+  # and runtimes repeats two programs of unit.
+  sanitized)
+    labels+=(unit conformance regression power recording)
+    excluded=repetitive
+    ;;
   all) choose quick && choose rest ;;
   -*) refuse "the option $1 must come before the parts" ;;
   skipped) choose_skipped ;;
-  unit | conformance | story | regression | explore | power | recording | runtimes) labels+=("$part") ;;
+  unit | conformance | story | regression | explore | power | recording | runtimes | repetitive) labels+=("$part") ;;
   house | fuzz) checks+=("$part") ;;
   cli) choose_files "$root"/tests/cli/{cmd,launcher,library,programs,simulator}/*.bats ;;
   tui | cli/tui | cli/cmd | cli/launcher | cli/library | cli/programs | cli/simulator)

@@ -13,6 +13,7 @@ main=     # the build tree of all parts but house and fuzz
 parts=()  # the parts that the user asked for
 rerun=    # the list of skipped tests, if only those run
 labels=() # the chosen tests of ctest in this tree
+excluded= # a label whose tests are left out
 checks=() # house and fuzz, if chosen
 files=()  # the chosen bats files
 work=     # a folder for this run

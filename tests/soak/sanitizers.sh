@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # sanitizers
-#     the bats tests with AddressSanitizer and UBSan
+#     the bats tests, and the C tests that bin/check leaves out, with AddressSanitizer and UBSan
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
 
-"$root/bin/test" -s cli tui
+"$root/bin/test" -s repetitive cli tui
