@@ -15,10 +15,9 @@ source "$(dirname "$0")/../common.bash"
     esac
   done
   # libraft.c and libraft_kv.c are built only where that library is installed.
-  built=$(grep -oE '"file": *"[^"]*"' "$build/compile_commands.json" || true)
-  list_sources '\.c' lib cmd clusters tests | grep -vE '^tests/.*/libraft(_kv)?\.c$' | while read -r source; do
-    [[ $built == *"/$source\""* ]] || echo "$source:1: this file is not built"
-  done
+  built=$(grep -oP '"file": *"\K[^"]*' "$build/compile_commands.json" | xargs -r -d '\n' realpath -m --relative-to=. | sort)
+  list_sources '\.c' lib cmd clusters tests | grep -vE '^tests/.*/libraft(_kv)?\.c$' | comm -23 - <(echo "$built") |
+    sed 's/$/:1: this file is not built/'
   headers=$(list_sources '\.h' lib cmd clusters tests)
   used=$(list_sources '\.[ch]' lib cmd clusters tests | xargs -r grep -hoE '^ *# *include *"[^"]+"' |
     sed 's/.*"\(.*\)"/\1/; s/.*\///' | sort -u)
