@@ -82,18 +82,29 @@ IS_MINE = {"key": LOCK, "target": "VALUE", "value": encode(options.name)}
 IS_FREE = {"key": LOCK, "target": "CREATE", "create_revision": 0}
 
 
-def campaign() -> None:
+def is_held_by_other() -> bool:
+    locks = ask("kv/range", {"key": LOCK}).get("kvs", [])
+    return any(lock["value"] != encode(options.name) for lock in locks)
+
+
+def take_lock() -> None:
     global active_until
+    began = time.monotonic()
+    lease = ask("lease/grant", {"TTL": TTL}).get("ID")
+    take = [{"request_put": {"key": LOCK, "value": encode(options.name), "lease": lease}}]
+    attempts = ({"compare": [test], "success": take} for test in (IS_MINE, IS_FREE))
+    if lease and any(ask("kv/txn", attempt).get("succeeded") for attempt in attempts):
+        active_until = began + TRUST
+
+
+def campaign() -> None:
     while True:
         if tls and not headers:
             log_in()
 
-        began = time.monotonic()
-        lease = ask("lease/grant", {"TTL": TTL}).get("ID")
-        take = [{"request_put": {"key": LOCK, "value": encode(options.name), "lease": lease}}]
-        attempts = ({"compare": [test], "success": take} for test in (IS_MINE, IS_FREE))
-        if lease and any(ask("kv/txn", attempt).get("succeeded") for attempt in attempts):
-            active_until = began + TRUST
+        # A standby only reads, which costs etcd no write to its disk.
+        if time.monotonic() < active_until or not is_held_by_other():
+            take_lock()
         time.sleep(0.2)
 
 
