@@ -111,6 +111,7 @@ serve_tarball() {
   type -P parallel > /dev/null || sed -i 's/ --jobs 2//' ~/steps
 
   export RAFTCTL_TEST_TIMING=wan RAFTCTL_TEST_TIMEOUT=2m GITHUB_PATH=~/path RUNNER_TEMP=~/runner GOPROXY=off
+  export GOCACHE=${GOCACHE:-${RAFTCTL_BIN%/bin/*}/go}
   echo "$BATS_ROOT/bin" > ~/path
   local files
   files=$(find . | sort)

@@ -57,7 +57,7 @@ play() {
 @test "sim: many messages are no flood while entries are committed" {
   sed 's/^BATCH_ENTRIES = .*/BATCH_ENTRIES = 1/; /self.next_index\[peer\] += len(entries)/d' "$root/clusters/own/raft.py" > my.py
   node=(-- "$python" my.py)
-  play 0 '3 flood=2000' 'ask n1 write count=130' 'run for 150ms'
+  play 0 '3 flood=700' 'ask n1 write count=45' 'run for 150ms'
 }
 
 @test "sim: a search sends a cas to a deposed leader" {

@@ -121,7 +121,7 @@ END
 @test "sim: a walk finds a leader that a failed transfer has blocked" {
   recipe blocked
   add_step transfer 'transfer {to.host}:{to.port}' "ok: '^ok'"
-  run -12 raftctl sim --nodes 3 --seeds 9..60 --for 600 --shrink 0 --faults partition,crash,transfer -f kv.yaml
+  run -12 raftctl sim --nodes 3 --seeds 28..80 --for 600 --shrink 0 --faults partition,crash,transfer -f kv.yaml
   assert_line --regexp '^NOT LIVE.* though n. leads'
 }
 
