@@ -181,7 +181,7 @@ END
   wait_for healthy
 
   "$RAFTCTL_BIN" chaos --faults none --for 10m &> chaos.txt 3>&- &
-  wait_for commit+10
+  wait_for commit+60 # A verdict needs 30 answers, and the steps below take no time.
 
   for link in leader-etcd/n3 n1-n2; do
     raftctl partition cut $link
