@@ -11,6 +11,7 @@
 
 #include "archive/archive.h"
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "ledger/ledger.h"
 #include "notes/edits.h"
@@ -149,6 +150,11 @@ static bool has_vanished(const struct raft_supervisor *supervisor, const struct 
 void raft_audit_exit(struct raft_supervisor *supervisor, const struct raft_child *child,
                      const struct raft_shm_event *event, const char *text)
 {
+    /* Only the table shows the state of an embedded app, and the next process overwrites that. */
+    if (raft_spec_kind(&supervisor->spec) == RAFT_KIND_EMBEDDED) {
+        raft_audit_inspect(supervisor);
+    }
+
     const char *name = supervisor->paths.name;
     if (child->started != 0 && has_vanished(supervisor, child)) {
         const struct entry_key key = make_key(supervisor, "unseen:%016" PRIx64, child->incarnation);
@@ -208,16 +214,19 @@ static void enter_violation(const struct raft_supervisor *supervisor, enum raft_
                             uint64_t history, raft_term term, const char *text, bool is_after_edit)
 {
     char finding[RAFT_LEDGER_TEXT_BYTES];
-    raft_text_format(finding, sizeof finding, "cluster %s %s: %s: %.*s", supervisor->paths.name,
+    char now[48];
+    raft_clock_text(raft_clock_read(CLOCK_REALTIME), false, now, sizeof now);
+    raft_text_format(finding, sizeof finding, "cluster %s %s: %s: %.*s (found at %s",
+                     supervisor->paths.name,
                      is_after_edit ? "has broken a rule after an edit" : "is UNSAFE",
-                     raft_live_name(check), (int)strcspn(text, "\n"), text);
+                     raft_live_name(check), (int)strcspn(text, "\n"), text, now);
 
-    /* The second line begins the proof, such as the first lost write. */
-    const char *proof = strchr(text, '\n');
-    if (proof != nullptr) {
+    /* The other lines are the proof, such as the first lost writes. */
+    for (const char *proof = text; (proof = strchr(proof, '\n')) != nullptr;) {
         proof += strspn(proof, "\n ");
-        raft_text_append(finding, sizeof finding, " (%.*s)", (int)strcspn(proof, "\n"), proof);
+        raft_text_append(finding, sizeof finding, "; %.*s", (int)strcspn(proof, "\n"), proof);
     }
+    raft_text_append(finding, sizeof finding, ")");
 
     const struct entry_key key =
         make_key(supervisor, "%s:%" PRIu64 ":%" PRIu64, raft_live_name(check), history,

@@ -5,6 +5,8 @@
 load ../cli.bash
 load ../helpers.bash
 
+export -f poll_pause # for the tests that these tests write
+
 # results: the results in the output of `run bats --tap`, on one line.
 results() { grep -E '^(not )?ok' <<< "$output" | paste -sd,; }
 
@@ -103,7 +105,7 @@ END
 teardown() { cluster_down; }
 # Waits until the review has mapped the cluster's table, or has gone on to `down`.
 await_review() {
-  until pgrep -f '^raftctl (review end|-q down)' | xargs -I PID grep -ls "$RAFTCTL_HOME" /proc/PID/maps | grep -q .; do :; done
+  until pgrep -f '^raftctl (review end|-q down)' | xargs -I PID grep -ls "$RAFTCTL_HOME" /proc/PID/maps | grep -q .; do poll_pause; done
 }
 ATtest "late" {
   cluster_up 1

@@ -110,6 +110,7 @@ fails() {
   run -0 browse "$(echo failures/*/*/report.html)"
   assert_output --regexp '<title>FAILED: test 1 .*<body><section id="test"[^>]*><h1 class="bad">FAILED: '
   assert_output --regexp 'assert no-leader</code> exited with 1.*Zoom in.*id="player"'
+  assert_output --regexp '<td>-[0-9.]+ s [^<]*</td><td><code>raftctl up'
 
   cluster_up 1
   raftctl allow crash

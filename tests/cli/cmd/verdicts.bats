@@ -5,6 +5,8 @@
 load ../cli.bash
 load ../helpers.bash
 
+export -f poll_pause # for the tests that these tests write
+
 results() { grep -E '^(not )?ok' <<< "$output" | paste -sd,; }
 
 # write_store: store.yaml is a server with probes, in which n2 leads the term of n1 while the file "rival" exists.
@@ -85,15 +87,15 @@ END
   write_tests my.bats << 'END'
 setup_file() { cluster_up 2 -f store.yaml; }
 teardown_file() { cluster_down; }
-rivals() { rm -f claimed; echo "$1" > rival; until [ -e claimed ]; do :; done; }
+rivals() { rm -f claimed; echo "$1" > rival; until [ -e claimed ]; do poll_pause; done; }
 ATtest "allows" { raftctl allow violation; rivals 1; }
 ATtest "persists" { raftctl restart n2; rivals 1; }
 ATtest "recurs" { rivals 2; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(grep -oP '^# \K(allowed: )?(?=cluster default is UNSAFE)|(?<=both lead )term \d$' <<< "$output" | head -n 3 | paste -sd' ')" \
-    'allowed:  term 1 term 2'
-  assert_equal "$(grep -c '^# cluster default is UNSAFE' <<< "$output")" 1
+  assert_equal "$(results)" "ok 1 allows,ok 2 persists,not ok 3 recurs,not ok 4 teardown_file failed"
+  assert_line --regexp '^# allowed: cluster default is UNSAFE.* lead term 1 .*during "allows"'
+  assert_line --regexp '^# cluster default is UNSAFE.* lead term 2 .found at [0-9:.]+.*during "recurs"'
 }
 
 @test "under raftctl test, one allowance covers the checks that fail before the next change of the cluster" {
@@ -146,11 +148,11 @@ END
   write_tests my.bats << 'END'
 setup() { ulimit -c 0; cluster_up 1 -f store.yaml; }
 teardown() { cluster_down; }
-ATtest "daemon" { echo > fifo; until raftctl events | grep -q 'signal 11'; do :; done; }
+ATtest "daemon" { echo > fifo; until raftctl events | grep -q 'signal 11'; do poll_pause; done; }
 ATtest "client" { run raftctl exec shop -- sh -c 'kill -BUS $$'; }
 ATtest "asked" {
   raftctl exec shop -- sh -c 'touch runs; exec sleep 600' 3>&- &
-  until [ -e runs ]; do :; done
+  until [ -e runs ]; do poll_pause; done
   raftctl kill -s ABRT shop
   wait $! || true
 }

@@ -33,6 +33,20 @@ load ../embedded.bash
   assert_output 1
 }
 
+@test "embedded: a divergence counts although a restart has repaired it" {
+  serve 3
+  raftctl allow violation
+  build clock
+  raftctl restart n3
+  raftctl call
+  until [[ -n $(find "$RAFTCTL_HOME" -name state_differs) ]]; do poll_pause; done
+
+  build
+  raftctl restart n3
+  raftctl wait converged
+  run -10 raftctl check
+}
+
 @test "embedded: a program runs its last command after stop and after SIGTERM" {
   build farewell
   cluster_up 5 --timing wan --embedded -- ./service {port}

@@ -102,7 +102,7 @@ ATtest "down" { rot third; raftctl down; rot a; raftctl up -d; }
 ATtest "fresh" { rot fourth; raftctl up 3 -d -f recipe.yaml --fresh --force --yes; rot a; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(grep -oP '^# cluster default is UNSAFE.*n3 has the hash \K\w+' <<< "$output" | paste -sd' ')" 'second third fourth'
+  assert_equal "$(grep -oP '^# cluster default is UNSAFE.*n3 has the hash \K\w+(?=.*during)' <<< "$output" | paste -sd' ')" 'second third fourth'
 }
 
 @test "the end of a test waits for the hash of a node that has just started" {

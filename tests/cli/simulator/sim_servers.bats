@@ -255,7 +255,7 @@ fails_until_fixed() {
   require_pidfd_getfd
   edit 's/ and message."vote_granted".//'
   raftctl up 3 -d "${subject[@]}"
-  run -10 raftctl chaos --situations
+  RAFTCTL_TEST_WARNINGS='' run -10 raftctl chaos --situations
   local command
   command=$(sed -n 's/^to find a failure that replays exactly: //p' <<< "$output")
 

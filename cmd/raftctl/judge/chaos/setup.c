@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/quote.h"
+#include "command/test_warnings.h"
 #include "data/ask.h"
 #include "guest/server/server.h"
 #include "inject/fault_make.h"
@@ -28,6 +29,11 @@ void chaos_suggest_sim(const struct chaos *chaos)
     /* The simulator would not repeat an edit, which may be the cause. */
     if (chaos->recipe == nullptr || !is_accused || !chaos_has_votes(chaos) ||
         chaos->call->view->edited || !raft_guest_suits_recipe(&spec, chaos->recipe)) {
+        return;
+    }
+
+    /* The end of a test deletes the cluster's file. */
+    if (test_is_running()) {
         return;
     }
 

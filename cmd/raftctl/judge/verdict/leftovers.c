@@ -24,7 +24,8 @@ enum { START_MS = 5000, POLL_MS = 5 };
 enum { END_MS = 30000, GUARD_MS = 60000, EXIT_MS = 1000 };
 enum { WORDS_MAX = 32 }; /* enough for the global options and the command's name */
 
-#define ADVICE "wait for its exit code: wait $! in bats, or its wait() in pytest"
+#define ADVICE                                                                                     \
+    "wait for its exit code: wait $! in bats (a bare wait discards it), or its wait() in pytest"
 
 struct leftover {
     pid_t pid;

@@ -5,8 +5,8 @@
 /** @typedef {{title: string, reason: string, output: string, end_us: number}} TestFailure */
 /** @typedef {{ms: number, fact: {kind: string}}} RunStep */
 
-/** Converts a time of the wall clock to one of the run. @param {number} us @returns {number} */
-const placeInRun = (us) => clamp((us - data.zero_us) / 1000, 0, data.length_ms);
+/** Converts a time of the wall clock to one since the start of the run, which it may precede. @param {number} us @returns {number} */
+const placeInRun = (us) => (us - data.zero_us) / 1000;
 
 /** Returns the commands of the test in the form of data.commands. @returns {object[]} */
 const listTestCommands = () => data.test.commands.map((/** @type {TestCommand} */ one) => ({
@@ -15,7 +15,8 @@ const listTestCommands = () => data.test.commands.map((/** @type {TestCommand} *
 /** @param {HTMLElement} parent @param {string} label @param {number} from @param {number} to @param {RunStep[]} steps @returns {void} */
 function showMoment(parent, label, from, to, steps) {
   const line = add(parent, "p", `${label} ${moment(to)} `, "dim");
-  addShowButton(line, { from: Math.min(from, to - 1000), to }, steps.filter((step) => step.ms <= to).at(-1));
+  const end = clamp(to, 0, data.length_ms);
+  addShowButton(line, { from: Math.min(from, end - 1000), to: end }, steps.filter((step) => step.ms <= end).at(-1));
 }
 
 /** @param {HTMLElement} parent @param {TestFailure} one @param {RunStep[]} steps @returns {void} */
