@@ -41,8 +41,8 @@ probe:
   - {tcp: '{port}', send: srvr, role: '(?:Mode: |is )(leader|follower|not)', term: 'Zxid: 0x(\w+)\w{8}\nMode: leader', version: 'Zookeeper version: ([\d.]+)'}
   - {tcp: '{port}', send: conf, voters: '(?m)^server\.(\d+)=\S+:participant'}
 roles: {not: candidate}
-# zoo.cfg has all directories and addresses, and this property moves its relative paths.
-confine: {paths: -Duser.dir}
+# zoo.cfg has all directories and addresses, and user.dir moves its relative paths. The other flags name logs.
+confine: {paths: '-Duser.dir -D*.logFile -Xlog*:file -Xlog*:/* -Xlog*../* -XX:LogFile -XX:ErrorFile'}
 radix: 16
 step_env: JAVA_HOME JAVA_TOOL_OPTIONS
 put: {command: 'sh -c ''z="java -XX:-UsePerfData -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-nop.jar org.apache.zookeeper.ZooKeeperMain -waitforconnection -server {host}:{port}"; said=$($z set -s /{key} {value} 2>&1); code=$?; case $said in *"Node does not exist"*) said=$($z create /{key} {value} 2>&1); code=$?;; esac; echo "$said" | grep -v -e ^Connecting -e ^WATCHER -e ^WatchedEvent -e ^$; exit $code''', ok: '^dataVersion = |^Created /', refused: '^Node already exists'}

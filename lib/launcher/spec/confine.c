@@ -29,6 +29,17 @@ struct inspection {
     size_t message_bytes;
 };
 
+bool raft_confine_leaves_folder(const char *path)
+{
+    /* A server may expand a variable or a home directory. */
+    if (strspn(path, "/$~") > 0 || strstr(path, "..") != nullptr) {
+        return true;
+    }
+
+    /* It may also take a list or a URL, such as "stderr,/var/log/a" or "file:///var/log/a". */
+    return strstr(path, ",/") != nullptr || strstr(path, ":/") != nullptr;
+}
+
 static bool is_own_path(const struct inspection *inspection, const char *path)
 {
     /* Such a path was made for this cluster before it was refused, and holds the node's data. */
@@ -36,8 +47,7 @@ static bool is_own_path(const struct inspection *inspection, const char *path)
         return true;
     }
 
-    /* A server may expand a variable or a home directory, and may take a list with commas. */
-    if (strspn(path, "/$~") > 0 || strstr(path, "..") != nullptr || strstr(path, ",/") != nullptr) {
+    if (raft_confine_leaves_folder(path)) {
         return false;
     }
 
@@ -73,8 +83,8 @@ static const char *find_reason(const struct inspection *inspection, const char *
 
     if (raft_command_lists(lists->paths, name) &&
         (value == nullptr || !is_own_path(inspection, value))) {
-        return "it leads to data outside the node's directory; omit it, and set RAFTCTL_HOME to "
-               "put the cluster on another disk";
+        return "the server would change or delete files outside the node's directory; omit it, or "
+               "give a log a relative name (RAFTCTL_HOME moves the whole cluster)";
     }
 
     if (raft_command_lists(lists->addresses, name) &&

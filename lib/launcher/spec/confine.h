@@ -15,6 +15,9 @@
 
 #include "spec/spec.h"
 
+/* Returns whether a server may resolve this path to a file outside its working directory. */
+bool raft_confine_leaves_folder(const char *path);
+
 /* RAFT_INVALID: the node's command, or a file that it loads, can lead outside the cluster. */
 enum raft_error raft_confine_check(const struct raft_spec *spec, const struct raft_spec_node *node,
                                    char *message, size_t message_bytes);

@@ -9,48 +9,8 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "spec/command.h"
+#include "spec/confine.h"
 #include "spec/recipe_placeholders.h"
-
-/* etcd takes each flag also from the environment, which may be that of the user's own etcd. These
- * settings lead out of the node's folder, or to another cluster. */
-bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *variable)
-{
-    static const struct {
-        const char *start;
-        bool is_path;
-    } settings[] = {{"ETCD_DATA_DIR=", true},           {"ETCD_WAL_DIR=", true},
-                    {"ETCD_CONFIG_FILE=", true},        {"ETCD_LOG_OUTPUTS=", true},
-                    {"ETCD_FORCE_NEW_CLUSTER=", false}, {"ETCD_DISCOVERY=", false},
-                    {"ETCD_DISCOVERY_SRV=", false},     {"ETCD_DISCOVERY_ENDPOINTS=", false},
-                    {"ETCD_DISCOVERY_TOKEN=", false},   {"ETCD_LISTEN_CLIENT_HTTP_URLS=", false}};
-
-    for (size_t i = 0; recipe->is_etcd && i < sizeof settings / sizeof settings[0]; i++) {
-        size_t bytes = strlen(settings[i].start);
-        if (strncmp(variable, settings[i].start, bytes) != 0) {
-            continue;
-        }
-
-        /* A relative path without ".." stays in the working directory. The value may be a list,
-         * such as "stderr,/var/log/etcd.log". */
-        const char *value = variable + bytes;
-        return !settings[i].is_path || value[0] == '/' || strstr(value, ",/") != nullptr ||
-               strstr(value, "..") != nullptr;
-    }
-    return false;
-}
-
-bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *variable)
-{
-    for (const char *prefix = recipe->ignore_env; *prefix != 0; prefix += strspn(prefix, " ")) {
-        size_t bytes = strcspn(prefix, " ");
-        if (bytes > 0 && bytes <= strcspn(variable, "=") && strncmp(variable, prefix, bytes) == 0) {
-            return true;
-        }
-        prefix += bytes;
-    }
-
-    return raft_recipe_is_of_other_etcd(recipe, variable);
-}
 
 static bool is_listed(const char *patterns, const char *variable)
 {
@@ -67,6 +27,37 @@ static bool is_listed(const char *patterns, const char *variable)
         at += bytes;
     }
     return false;
+}
+
+/* etcd takes each flag also from the environment, which may be that of the user's own etcd. These
+ * settings lead out of the node's folder, or to another cluster. */
+bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *variable)
+{
+    static const char paths[] = "ETCD_DATA_DIR ETCD_WAL_DIR ETCD_CONFIG_FILE ETCD_LOG_OUTPUT*";
+    static const char others[] =
+        "ETCD_FORCE_NEW_CLUSTER ETCD_DISCOVERY* ETCD_LISTEN_CLIENT_HTTP_URLS";
+    if (!recipe->is_etcd) {
+        return false;
+    }
+
+    const char *equals = strchr(variable, '=');
+    if (equals != nullptr && is_listed(paths, variable)) {
+        return raft_confine_leaves_folder(equals + 1);
+    }
+    return is_listed(others, variable);
+}
+
+bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *variable)
+{
+    for (const char *prefix = recipe->ignore_env; *prefix != 0; prefix += strspn(prefix, " ")) {
+        size_t bytes = strcspn(prefix, " ");
+        if (bytes > 0 && bytes <= strcspn(variable, "=") && strncmp(variable, prefix, bytes) == 0) {
+            return true;
+        }
+        prefix += bytes;
+    }
+
+    return raft_recipe_is_of_other_etcd(recipe, variable);
 }
 
 /* A client and its forks read many variables that name another server, and each release may add

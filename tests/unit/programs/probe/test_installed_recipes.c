@@ -319,7 +319,7 @@ static void the_steps_get_credentials_but_no_address(void **state)
         const char *passed;
     } cases[] = {
         {"etcd",
-         {"ETCDCTL_DISCOVERY_SRV=x", "ETCDCTL_CACERT=x", "ETCD_DATA_DIR=/x"},
+         {"ETCDCTL_DISCOVERY_SRV=x", "ETCDCTL_CACERT=x", "ETCD_WAL_DIR=~/x"},
          "ETCDCTL_USER=x"},
         {"etcd-tls",
          {"ETCDCTL_DISCOVERY_SRV=x", "ETCDCTL_USER=x", "ETCD_DATA_DIR=/x"},
@@ -442,6 +442,10 @@ static void arguments_that_lead_outside_the_cluster_are_refused(void **state)
         {"consul", "-hcl 'data_dir=\"/opt/consul\"'", "", "data_dir"},
         {"consul", "-config-file FILE", "{\"watches\": [{}]}", "watches"},
         {"etcd", "--log-outputs stderr,/var/log/etcd.log", "", "--log-outputs"},
+        {"etcd", "--log-outputs file:///var/log/etcd.log", "", "a relative name"},
+        {"zookeeper", "-Dorg.slf4j.simpleLogger.logFile=/var/log/zookeeper.log", "", "logFile"},
+        {"zookeeper", "-Xlog:gc*:file=/var/log/gc.log:time", "", "-Xlog"},
+        {"zookeeper", "-Xloggc:/var/log/gc.log -Xmx1g", "", "-Xlog"},
         {"nomad", "-config FILE", "log_file = \"/var/log/nomad.log\"", "log_file"},
         {"mongodb", "-f FILE", "net:\r\n  bindIpAll: true\r", ":2: "},
         {"nats", "--config=FILE", "\xef\xbb\xbfleafnodes {}", "leafnodes"},
@@ -472,7 +476,7 @@ static void arguments_that_stay_inside_the_cluster_are_accepted(void **state)
         {"nomad", "-log-level warn -config FILE", "server { num_schedulers = 1 }"},
         {"rabbitmq", "-ra wal_max_size_bytes 1", ""},
         {"vault", "-config FILE", "ui = true"},
-        {"zookeeper", "-Xmx1g -Dzookeeper.snapCount=100", ""},
+        {"zookeeper", "-Xmx1g -Dzookeeper.snapCount=100 -Xlog:gc*:file=gc.log:time", ""},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
