@@ -17,7 +17,7 @@ make_work_folder
 export RAFTCTL_HOME=$work/home RAFTCTL_CLUSTER=recipes
 here=$root/tests/soak/recipes
 : > "$work/table"
-cd "$work" # A failed run of chaos saves its history in the current directory.
+[[ -n ${SOAK_RERUN-} ]] || exec 7>> "$work/table" # A rerun adds its rows to the first run's table.
 
 # count_writes FILE FIELD: prints a field of "writes" in the result of chaos.
 count_writes() {
@@ -59,54 +59,73 @@ print_version() {
   esac 2> /dev/null | grep -om1 '[0-9]\+\(\.[0-9]\+\)\+' | head -n 1 | grep .
 }
 
-# try_operations ORIGIN [DIRECTORY]: adds a row to the table for the server in PATH, or for that in the directory.
-try_operations() (
-  [[ $# == 1 ]] || PATH=$2:$PATH
-  if [[ $# == 2 && ! -d $2 ]] || ! version=$(print_version); then
-    echo "$name|$1|not available|" >> "$work/table"
-    return
-  fi
+# add_row VERSION RESULT SECONDS TEXT
+add_row() { echo "$name|$1|$2|$3|$4" >&7; }
 
-  echo "recipes: $name $version"
-  if tried=$(python3 -B "$here/operations.py" "$raftctl" "$name"); then
-    echo "$name|$version|passed|$tried" >> "$work/table"
-  else
-    echo "$name|$version|FAILED in the last of|$tried" >> "$work/table"
-  fi
-)
+# try_part VERSION FUNCTION: runs it in a directory of its own, and adds a row with the names that it has written to `tried`.
+try_part() {
+  local start=$SECONDS result=passed code
+  echo "recipes: $name $1: ${2#check_}"
+  cd "$(mktemp -d -p "$work")"
 
-check_operations() {
-  try_operations installed
-  [[ ! $name =~ ^(etcd|nats|patroni) ]] || try_operations testing "$newer/${name%-tls}"
-  ! print_version > /dev/null || check_recipe
+  # After || or if, bash would ignore the failed commands of the function.
+  set +e
+  (set -e && "$2")
+  code=$?
+  set -e
+
+  ((code == 0)) || result="FAILED in the last of"
+  [[ ! -d $RAFTCTL_HOME ]] || "$raftctl" down --all --wipe --yes --quiet
+  add_row "$1" "$result" "$((SECONDS - start)) s" "$(cat tried)"
 }
 
-check_clients() {
+# run_checks NAME..: calls each function check_NAME that exists.
+run_checks() {
+  local check
+  for check; do
+    [[ $(type -t "check_$check") ]] || continue
+    printf '%s ' "$check" >> tried
+    "check_$check"
+  done
+}
+
+check_operations() {
+  python3 -B "$here/operations.py" "$raftctl" "$name" > tried
+  run_checks recipe
+}
+
+check_clients() { run_checks failovers chaos more; }
+
+# try_operations ORIGIN [DIRECTORY]: tries the server in PATH, or that in the directory.
+try_operations() {
+  local PATH=${2:+$2:}$PATH version
+  if [[ $# == 2 && ! -d $2 ]] || ! version=$(print_version); then
+    add_row "$1" "not available" "" ""
+  else
+    try_part "$version" check_operations
+  fi
+}
+
+try_clients() {
   local missing
   [[ $(type -t write_steadily) ]] || return 0
 
   missing=$(find_missing)
   if [[ -n $missing ]]; then
-    echo "$name|clients|not available|$missing is not installed" >> "$work/table"
-    return
+    add_row installed "not available" "" "$missing is not installed"
+  else
+    try_part "$(print_version)" check_clients
   fi
-
-  check_failovers
-  check_chaos
-  check_more
-  echo "$name|clients|passed|failovers chaos" >> "$work/table"
 }
 
 # PostgreSQL refuses root.
 rerun_as_nobody() {
-  setpriv --reuid 65534 --regid 65534 --clear-groups \
-    env -u SOAK_LEFT_OUT HOME=/nonexistent NEWER="$newer" RAFTCTL_BIN="${RAFTCTL_BIN:-$build/bin/raftctl}" "$root/tests/soak/recipes.sh" "$name" |
-    sed -n "s/^$name \+\([^ ]*\)  \+\(.*[^ ]\)  \+/$name|\1|\2|/p" >> "$work/table"
-  ((PIPESTATUS[0] == 0)) || echo "$name|as nobody|FAILED|" >> "$work/table"
+  setpriv --reuid 65534 --regid 65534 --clear-groups env -u SOAK_LEFT_OUT SOAK_RERUN=1 HOME=/nonexistent NEWER="$newer" \
+    RAFTCTL_BIN="${RAFTCTL_BIN:-$build/bin/raftctl}" "$root/tests/soak/recipes.sh" "$name" || add_row "as nobody" FAILED "" ""
 }
 
 print_table() {
-  awk -F '|' '{ printf "%-10s %-10s  %-21s  %s\n", $1, $2, $3, $4 }' "$work/table"
+  awk -F '|' '{ printf "%-10s %-10s  %-21s %6s  %s\n", $1, $2, $3, $4, $5 }' "$work/table"
   grep -F '|not available|' "$work/table" | tr '|' ' ' >> "${SOAK_LEFT_OUT:-/dev/null}" # for bin/soak prerelease
 }
 trap 'print_table; remove_work_folder' EXIT
@@ -118,11 +137,12 @@ PATH=$PATH:/usr/sbin
 "$raftctl" version > /dev/null
 
 # NEWER names a directory that unpack-testing has filled before.
-newer=${NEWER:-$work/newer}
+newer=$(realpath -m "${NEWER:-$work/newer}")
 [[ -d $newer || $parts != *operations* ]] || "$here/unpack-testing" "$newer" || echo "recipes: the testing suite is not available"
 
 for name in "${names[@]}"; do
   [[ -f $root/clusters/recipes/$name.yaml ]] || fail "recipes: there is no recipe $name"
+  cd "$work"
   if [[ $name == patroni && $EUID == 0 ]]; then
     rerun_as_nobody
     continue
@@ -130,13 +150,15 @@ for name in "${names[@]}"; do
 
   chaos_options=(--for 60)
   writes_min=300
-  unset -f write_steadily
-  check_recipe() { :; }
+  unset -f write_steadily check_more check_recipe
   # shellcheck source=/dev/null
   [[ ! -f $here/$name.bash ]] || source "$here/$name.bash"
 
-  [[ $parts != *operations* ]] || check_operations
-  [[ $parts != *clients* ]] || check_clients
+  if [[ $parts == *operations* ]]; then
+    try_operations installed
+    [[ ! $name =~ ^(etcd|nats|patroni) ]] || try_operations testing "$newer/${name%-tls}"
+  fi
+  [[ $parts != *clients* ]] || try_clients
 done
 
 ! grep -q FAILED "$work/table" || fail "recipes: an operation has failed"

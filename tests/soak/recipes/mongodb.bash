@@ -41,13 +41,13 @@ check_lost_writes() {
 }
 
 check_without_pymongo() {
-  mkdir "$work/python"
-  echo 'raise ImportError' > "$work/python/pymongo.py"
-  PYTHONPATH=$work/python "$raftctl" up 3 -d -t 180 --like mongodb
+  mkdir python
+  echo 'raise ImportError' > python/pymongo.py
+  PYTHONPATH=$PWD/python "$raftctl" up 3 -d -t 180 --like mongodb
   "$raftctl" wait converged -t 180
   [[ $("$raftctl" put a 1 2>&1) == *"lacks pymongo"* ]] || fail "recipes: put does not name the missing pymongo"
 
-  rm -r "${work:?}"/python/*
+  rm -r python/*
   "$raftctl" put a 1 || fail "recipes: put still fails after pymongo has become available"
   "$raftctl" down --wipe --yes
 }

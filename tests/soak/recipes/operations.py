@@ -44,6 +44,10 @@ def eventually(ask):
             time.sleep(0.5)
 
 
+class Usurped(Exception):
+    """A known bug of the server has returned the lead to a resumed node, and raftctl has shown it."""
+
+
 class Drill:
     def __init__(self):
         self.witness = WITNESSES[NAME](ctl)
@@ -61,6 +65,7 @@ class Drill:
         assert (voters := self.witness.voters()) == set(nodes("all")), f"the server has the voters {voters}"
         assert len(voters) == self.voters, f"the server has {len(voters)} voters instead of {self.voters}"
         assert (values := self.witness.values()) == self.written, f"the server has {values} instead of {self.written}"
+        assert not offers("get") or ctl("get", f"k{self.number}", "-t", "30") == str(self.number), "get misses the last write"
         assert (settings := self.witness.settings()) == self.settings, f"{self.settings} has become {settings}"
 
     def fail_over(self, fault, repair):
@@ -77,7 +82,11 @@ class Drill:
         self.fail_over(["kill", "--power"], ["start", "{}", *PATIENCE])
 
     def pause(self):
+        old = nodes("leader")[0]
         self.fail_over(["pause"], ["resume", "{}"])
+        if eventually(lambda: self.witness.has_usurped(old)):
+            ctl("wait", f"leader={old}", *PATIENCE)
+            raise Usurped
 
     def partition(self):
         self.fail_over(["partition", "isolate"], ["heal"])
@@ -89,9 +98,26 @@ class Drill:
         ctl("start", "down", *PATIENCE)
 
     def slow_link(self):
-        ctl("link", f"{nodes('leader')[0]}-{nodes('follower')[0]}", "delay=50ms")
+        ctl("link", f"{nodes('leader')[0]}-{nodes('follower')[0]}", "delay=50ms", "bandwidth=10mbit")
         self.write()
         ctl("heal")
+
+    def lossy_link(self):
+        ctl("link", nodes("follower")[0], "loss=20%", "dup=20%")
+        self.write()
+        ctl("heal")
+
+    def wrong_clock(self):
+        ctl("clock", nodes("follower")[0], "rate=1.2", "offset=+1m")
+        self.write()
+        ctl("heal")
+
+    def cas(self):
+        key, value = f"k{self.number}", str(self.number)
+        ctl("cas", key, "other", "wrong", "-t", "30", codes=(1,))
+        ctl("cas", key, value, "swapped", "-t", "30")
+        assert "swapped" in self.witness.values()
+        ctl("cas", key, "swapped", value, "-t", "30")
 
     def bad_disk(self):
         """The next write repeats this one, which may have to wait for the disk. The node may exit on an error."""
@@ -136,10 +162,22 @@ class Drill:
         ctl("restore", f"{NAME}.backup", "--yes", *PATIENCE)
         self.written = saved
 
+    def refusals(self):
+        commands = {"transfer": "transfer", "snapshot": "snapshot leader", "backup": "backup unused", "cas": "cas k1 1 2",
+                    "remove": "member add", "promote": "member add --learner", "demote": "member demote n1"}
+        for field, command in commands.items():
+            if not offers(field):
+                ctl(*command.split(), codes=(2,))
+        if NAME != "etcd":
+            ctl("link", "all", "loss=20%", codes=(2, 5))
+
     def list_operations(self):
-        operations = [self.stop, self.kill, self.pause, self.partition, self.slow_link, self.power_cut, self.bad_disk]
-        if not self.witness.survives_pause():
-            operations.remove(self.pause)
+        operations = [self.refusals, self.stop, self.kill, self.partition, self.slow_link, self.wrong_clock, self.power_cut,
+                      self.bad_disk]
+        if NAME == "etcd":
+            operations += [self.lossy_link]
+        if offers("cas"):
+            operations += [self.cas]
         if offers("transfer"):
             operations += [self.transfer]
         if offers("remove"):
@@ -148,7 +186,7 @@ class Drill:
             operations += [self.promote]
         if offers("restore"):
             operations += [self.restore]
-        return operations
+        return operations + [self.pause]  # Nothing can follow a usurpation.
 
     def run(self):
         ctl("up", str(self.voters), "-d", "--like", NAME, "--disk-faults", *PATIENCE, "--", *self.witness.flags)
@@ -168,6 +206,8 @@ class Drill:
 
 try:
     Drill().run()
+except Usurped:
+    print("(the resumed node took the lead back)", end=" ")
 except BaseException:
     print(ctl("status", codes=ANY), ctl("events", codes=ANY)[-4000:], ctl("logs", "-n", "15", codes=ANY), sep="\n",
           file=sys.stderr)

@@ -5,21 +5,21 @@
 poll_pause() { sleep 0.5; }
 
 check_missing_client() {
-  mkdir "$work/python"
-  echo 'raise ImportError' > "$work/python/etcd.py"
-  [[ $(PYTHONPATH=$work/python "$raftctl" up 1 -d -t 180 --like patroni 2>&1) == *python3-etcd* ]] ||
+  mkdir python
+  echo 'raise ImportError' > python/etcd.py
+  [[ $(PYTHONPATH=$PWD/python "$raftctl" up 1 -d -t 180 --like patroni 2>&1) == *python3-etcd* ]] ||
     fail "recipes: up does not name the missing python3-etcd"
   "$raftctl" down --wipe --yes
 }
 
-# The programs in $work/own stand for another PostgreSQL.
+# The programs in ./own stand for another PostgreSQL.
 make_own_postgresql() {
   local program
-  mkdir "$work/own"
+  mkdir own
   for program in "$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1)"/*; do
-    printf '#!/bin/sh\ntouch "$0.used"\nexec %q "$@"\n' "$program" > "$work/own/${program##*/}"
+    printf '#!/bin/sh\ntouch "$0.used"\nexec %q "$@"\n' "$program" > "own/${program##*/}"
   done
-  chmod +x "$work"/own/*
+  chmod +x own/*
 }
 
 has_roles() { [[ $(patronictl list -f tsv | cut -f 4 | sort | xargs) == "$1" ]]; }
@@ -30,27 +30,38 @@ check_clients_of_patroni() (
   eval "$("$raftctl" port --env)"
   [[ $(psql -XAtc 'select pg_is_in_recovery()') == f ]] || fail "recipes: psql has not reached the primary"
 
-  patronictl edit-config --force --set synchronous_node_count=1
+  patronictl edit-config --force --set synchronous_node_count=1 --pg max_wal_size=2GB
   until has_roles 'Leader Replica Role Sync Standby'; do
     ((SECONDS < end)) || fail "recipes: Patroni has not settled on one synchronous standby"
     poll_pause
   done
   "$raftctl" wait healthy -t 60
+  [[ $(psql -XAtc 'show max_wal_size') == 2GB ]] || fail "recipes: edit-config has not reached PostgreSQL"
 
   successor=$(patronictl list -f tsv | awk '/Sync Standby/ { print $2 }')
   patronictl switchover --force --candidate "$successor"
   "$raftctl" wait "leader=$successor" healthy -t 180
 )
 
+# Patroni silently raises a ttl that it finds too short.
+check_ttl() {
+  local announced lease etcdctl=(env ETCDCTL_API=3 etcdctl --endpoints "$("$raftctl" -c recipes.etcd port)")
+  announced=$(sed -n 's/.*ttl (30 s to \([0-9]*\) s).*/\1/p' "$root/clusters/recipes/patroni.yaml")
+  lease=$("${etcdctl[@]}" get /service/raftctl/leader -w fields | sed -n 's/^"Lease" : //p')
+  "${etcdctl[@]}" lease timetolive "$(printf %x "$lease")" | grep -F "TTL(${announced}s)" ||
+    fail "recipes: the lease of the primary does not last the $announced s that up announces"
+}
+
 check_recipe() {
   local segments segment
   check_missing_client
 
   make_own_postgresql
-  PATH=$work/own:$PATH "$raftctl" up 3 -d -t 180 --like patroni -- --synchronous
+  PATH=$PWD/own:$PATH "$raftctl" up 3 -d -t 180 --like patroni -- --synchronous
   "$raftctl" wait healthy -t 180
-  [[ -e $work/own/pg_ctl.used ]] || fail "recipes: Patroni has not used the PostgreSQL of PATH"
+  [[ -e own/pg_ctl.used ]] || fail "recipes: Patroni has not used the PostgreSQL of PATH"
   check_clients_of_patroni
+  check_ttl
 
   segments=$(awk 'FNR == 7 { print $2 }' "$("$raftctl" path)"/n*/data/postmaster.pid)
   "$raftctl" kill all

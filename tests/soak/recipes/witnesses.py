@@ -21,11 +21,11 @@ class Witness:
     def __init__(self, ctl):
         self.ctl = ctl
 
-    def fill(self, text):
-        return self.ctl("port", "leader", "--format", text)
+    def fill(self, text, node="leader"):
+        return self.ctl("port", node, "--format", text)
 
-    def http(self, port, path, body=None, method=None, **headers):
-        request = urllib.request.Request(self.fill("http://{host}:{%s}" % port) + path, method=method, headers=headers,
+    def http(self, port, path, body=None, method=None, node="leader", **headers):
+        request = urllib.request.Request(self.fill("http://{host}:{%s}" % port, node) + path, method=method, headers=headers,
                                          data=None if body is None else json.dumps(body).encode())
         with OPENER.open(request, timeout=20) as response:
             return json.loads(response.read() or "null")
@@ -46,8 +46,8 @@ class Witness:
     def settings(self):
         return None
 
-    def survives_pause(self):
-        return True
+    def has_usurped(self, resumed):
+        return False
 
 
 class Etcd(Witness):
@@ -112,7 +112,7 @@ class Nats(Witness):
 
 
 class Consul(Witness):
-    flags = ("-log-level", "warn")
+    flags = ("-log-level", "warn", "-log-file", "server.log")
 
     def voters(self):
         return {server["Node"] for server in self.http("port2", "/v1/operator/raft/configuration")["Servers"] if server["Voter"]}
@@ -136,7 +136,7 @@ class Nomad(Witness):
 
 
 class Vault(Witness):
-    flags = ("-log-level=warn",)
+    flags = ("-log-level=warn", "-log-file=server.log")
 
     def data(self, path):
         return self.http("port2", f"/v1/{path}", **{"X-Vault-Token": self.fill("{setup.token}")})["data"]
@@ -153,6 +153,8 @@ class Vault(Witness):
 
 
 class Zookeeper(Witness):
+    flags = ("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dorg.slf4j.simpleLogger.logFile=server.log")
+
     def voters(self):
         with self.connect("port") as server:
             server.sendall(b"conf")
@@ -223,9 +225,17 @@ class Patroni(Witness):
         config = self.http("port2", "/config")
         return config["maximum_lag_on_failover"], config["ttl"]
 
-    def survives_pause(self):
-        """When it resumes, Patroni 3.0.2 overwrites the leader key of its successor, which can then never follow it."""
-        return self.http("port2", "/patroni")["patroni"]["version"] != "3.0.2"
+    def has_usurped(self, resumed):
+        """When it resumes, Patroni 3.0.2 may overwrite the leader key of its successor, which can then never follow it."""
+        own = self.http("port2", "/patroni", node=resumed)
+        if own["patroni"]["version"] != "3.0.2" or own["role"] == "replica":
+            return False
+
+        # Patroni's own list may be from before the pause, so patronictl asks etcd.
+        members = json.loads(self.shell(f"{self.ctl('port', '--env')}\npatronictl list -f json"))
+        leaders = [member["Member"] for member in members if member["Role"] == "Leader"]
+        assert leaders == [resumed], f"{resumed} has neither stepped down nor taken the key of {leaders}"
+        return True
 
 
 WITNESSES = {"consul": Consul, "etcd": Etcd, "etcd-tls": EtcdTls, "mongodb": Mongodb, "nats": Nats, "nomad": Nomad,
