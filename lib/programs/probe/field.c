@@ -273,30 +273,6 @@ char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_pr
     return value;
 }
 
-bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_probe_text *text,
-                           struct raft_probe_list *list)
-{
-    bool is_found = false;
-    list->words[0] = 0;
-    if (field != nullptr && field->code != nullptr) {
-        struct raft_buffer values = {0};
-        is_found = find_last(field->code, text, &values).data != nullptr;
-        for (size_t at = 0; at < values.bytes; at += strlen(values.data + at) + 1) {
-            raft_text_append(list->words, sizeof list->words, "%s ", values.data + at);
-        }
-        free(values.data);
-    } else if (field != nullptr && field->is_path) {
-        char *value = read_path(field->rule, text);
-        is_found =
-            value != nullptr && value[0] == '['; /* Only an array: a number may be a count. */
-        raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");
-        free(value);
-    }
-
-    bool may_be_cut = strlen(list->words) + 1 >= sizeof list->words;
-    return is_found && !may_be_cut;
-}
-
 bool raft_probe_field_collect(const struct raft_probe_field *field, struct raft_probe_text *text,
                               struct raft_buffer *values)
 {

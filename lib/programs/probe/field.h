@@ -50,15 +50,6 @@ char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_pr
 char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_probe_text *text,
                             size_t *bytes);
 
-/* The JSON list at a path, or the values of all matches with blanks between them. */
-struct raft_probe_list {
-    char words[8192];
-};
-
-/* False: there is no list or match, the values do not fit, or the field is nullptr or a status. */
-bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_probe_text *text,
-                           struct raft_probe_list *list);
-
 /* Appends each item of the JSON list at a path, or the value of each match, with a NUL after it.
  * False: there is no list at the path, the search has hit its limit, or the field is a status. */
 bool raft_probe_field_collect(const struct raft_probe_field *field, struct raft_probe_text *text,

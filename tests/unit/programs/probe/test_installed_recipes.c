@@ -162,15 +162,17 @@ static void a_voter_of_nats_without_a_name_still_counts(void **state)
         "\"leader\": \"n1\", \"replicas\": ["
         "{\"name\": \"n2\", \"current\": true},"
         "{\"name\": \"Server name unknown at this time (peerID: x)\", \"current\": false}]}}";
-    static struct raft_probe_list voters;
+    struct raft_buffer voters = {};
     struct raft_probe_text text = {.bytes = {answer, strlen(answer)}};
     char why[256];
     (void)state;
     load(CHECKOUT "/clusters/recipes/nats.yaml");
     struct raft_probe_field *field =
         raft_probe_field_make(recipe.probes[1].rules[RAFT_RECIPE_VOTERS], why, sizeof why);
-    assert_true(raft_probe_field_list(field, &text, &voters));
-    assert_string_equal(voters.words, "n1 n2 unknown ");
+    assert_true(raft_probe_field_collect(field, &text, &voters));
+    assert_int_equal(voters.bytes, sizeof "n1\0n2\0unknown");
+    assert_memory_equal(voters.data, "n1\0n2\0unknown", voters.bytes);
+    free(voters.data);
     raft_probe_field_free(&field);
 }
 
@@ -190,7 +192,7 @@ static void zookeeper_gives_a_value_of_one_megabyte(void **state)
 static void the_peers_of_a_follower_of_nats_are_not_the_voters(void **state)
 {
     static const char *const leaders[] = {"\"leader\": \"n1\",", ""};
-    static struct raft_probe_list voters;
+    struct raft_buffer voters = {};
     char answer[512];
     char why[256];
     (void)state;
@@ -204,8 +206,8 @@ static void the_peers_of_a_follower_of_nats_are_not_the_voters(void **state)
                                "{\"name\": \"n1\", \"current\": true}]}}",
                        leaders[i]);
         struct raft_probe_text text = {.bytes = {answer, strlen(answer)}};
-        assert_false(raft_probe_field_list(field, &text, &voters));
-        assert_false(text.has_hit_limit);
+        assert_true(raft_probe_field_collect(field, &text, &voters));
+        assert_int_equal(voters.bytes, 0);
     }
     raft_probe_field_free(&field);
 }

@@ -61,18 +61,23 @@ static void test_lists_and_conditions(void **state)
         const char *rule;
         const char *list;
         bool holds;
-    } rows[] = {{".ids", "[1,2]", true},   {".count", "(none)", true}, {".ok", "(none)", false},
+    } rows[] = {{".ids", "1 2 ", true},    {".count", "(none)", true}, {".ok", "(none)", false},
                 {"false", "false ", true}, {"(\\d)", "1 2 3 ", true},  {"404", "(none)", true},
-                {"x", "(none)", false}};
+                {"x", "", false}};
     static const char answer[] = "{\"ids\": [1, 2], \"count\": 3, \"ok\": false}";
     struct raft_probe_text text = {.bytes = {answer, sizeof answer - 1}, .status = 404};
-    struct raft_probe_list list;
     char why[64];
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_probe_field *field = raft_probe_field_make(rows[i].rule, why, sizeof why);
-        bool is_list = raft_probe_field_list(field, &text, &list);
-        assert_string_equal(is_list ? list.words : "(none)", rows[i].list);
+        struct raft_buffer values = {};
+        char list[32] = "";
+        bool is_list = raft_probe_field_collect(field, &text, &values);
+        for (size_t at = 0; at < values.bytes; at += strlen(values.data + at) + 1) {
+            raft_text_append(list, sizeof list, "%s ", values.data + at);
+        }
+        free(values.data);
+        assert_string_equal(is_list ? list : "(none)", rows[i].list);
         assert_int_equal(raft_probe_field_holds(field, &text), rows[i].holds);
         raft_probe_field_free(&field);
     }
@@ -109,9 +114,7 @@ static void test_a_path_does_not_match_an_unset_field_of_a_remote_call(void **st
 
 static void test_a_value_is_whole_or_missing(void **state)
 {
-    static char words[sizeof(struct raft_probe_list)];
     struct raft_probe_text text = {.bytes = {"a\0b", 3}};
-    struct raft_probe_list list;
     size_t bytes = 0;
     char why[64];
     (void)state;
@@ -122,8 +125,6 @@ static void test_a_value_is_whole_or_missing(void **state)
     assert_int_equal(bytes, 3);
     assert_memory_equal(value, "a\0b", 3);
     free(value);
-    text.bytes = (struct raft_span){memset(words, 'a', sizeof words), sizeof words};
-    assert_false(raft_probe_field_list(field, &text, &list));
     raft_probe_field_free(&field);
 }
 

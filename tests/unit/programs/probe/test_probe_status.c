@@ -415,6 +415,10 @@ static void test_voters_of_a_file_stay_until_a_line_has_others(void **state)
     assert_int_equal(reading.sources[0].voters.count, 2);
     give(0, "voters=n2");
     assert_int_equal(reading.sources[0].voters.count, 1);
+
+    static char endless[9000] = "voters=n1,n2,";
+    memset(endless + strlen(endless), 'x', 8192);
+    assert_false(give(0, endless));
 }
 
 static void test_a_raftnode_may_name_a_leader_that_is_not_listed(void **state)
