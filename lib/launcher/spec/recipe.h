@@ -298,6 +298,9 @@ static inline bool raft_recipe_admits_only_owner(const struct raft_recipe *recip
 /* Whether the recipe has the field `tls`. */
 bool raft_recipe_has_tls(const struct raft_spec *spec);
 
+/* Whether the nodes exchange etcd's messages without TLS. */
+bool raft_recipe_shows_etcd(const struct raft_recipe *recipe);
+
 /* Whether the recipe has "wire: etcd". */
 bool raft_recipe_is_etcd(const struct raft_spec *spec);
 

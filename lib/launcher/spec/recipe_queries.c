@@ -82,6 +82,12 @@ bool raft_recipe_is_etcd(const struct raft_spec *spec)
     return is_etcd;
 }
 
+bool raft_recipe_shows_etcd(const struct raft_recipe *recipe)
+{
+    /* `each` has the URLs of the peers. The field `tls` concerns only the clients. */
+    return recipe->is_etcd && strstr(recipe->each, "https://") == nullptr;
+}
+
 uint32_t raft_recipe_lacks(const struct raft_spec *spec)
 {
     uint32_t abilities = RAFT_CAN_ALL & ~raft_kinds[raft_spec_kind(spec)].lacks;
@@ -96,7 +102,7 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
                                      RAFT_CAN_SHOW_VALUE | RAFT_CAN_REDIRECT);
         }
 
-        if (recipe->has_udp || recipe->is_etcd) {
+        if (recipe->has_udp || raft_recipe_shows_etcd(recipe)) {
             abilities |= RAFT_CAN_LOSE;
         }
         if ((recipe->probes_count > 0 && !recipe->reads_traffic) || recipe->is_etcd) {

@@ -32,6 +32,7 @@ as_root() (eval "$(raftctl port --env)" && etcdctl "$@")
   assert_equal "$(raftctl get colour --at n2)" blue
 
   raftctl check | grep -E '^log_matching +not checked .*: its peers use TLS$'
+  run -2 raftctl link all loss=20%
 
   raftctl member add
   raftctl backup saved

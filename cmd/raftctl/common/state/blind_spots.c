@@ -29,9 +29,7 @@ static uint32_t check_bit(enum raft_live_check check)
 
 static bool decodes_etcd(const struct raft_spec *spec, const struct raft_recipe *recipe)
 {
-    /* `each` has the URLs of the peers. The field `tls` concerns only the clients. */
-    bool is_encrypted = strstr(recipe->each, "https://") != nullptr;
-    return recipe->is_etcd && !is_encrypted && !raft_spec_is_connected(spec) &&
+    return raft_recipe_shows_etcd(recipe) && !raft_spec_is_connected(spec) &&
            spec->founders_count > 1;
 }
 
