@@ -109,5 +109,6 @@ setup: {command: 'sh -c "etcdctl user get root || etcdctl user add root:raftctl;
 # etcd's HTTP gateway refuses a certificate with a name, and requires a token instead.
 tls: {ca: '{shared_folder}/ca.pem', cert: '{shared_folder}/client.pem', key: '{shared_folder}/client-key.pem'}
 login: {http: 'POST https://{host}:{port2}/v3/auth/authenticate', body: '{"name":"root","password":"raftctl"}', value: .token,
-  when: 'user name is empty|invalid auth token|revision of auth store is old|revision in header is old'}
+  when: 'user name is empty|invalid auth token|revision of auth store is old|revision in header is old',
+  refused: not supported for learner}
 headers: {Authorization: '{login}'}

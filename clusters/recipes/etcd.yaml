@@ -78,7 +78,8 @@ removed: '(?s)the member has been permanently removed|removed member.*panic: fai
 owner_only: true
 # These fields take effect only if you enable authentication.
 login: {command: 'bash {folder}/login.sh {host} {port2}', value: '"token": ?"([^"]+)"',
-  when: 'user name is empty|invalid auth token|revision of auth store is old|revision in header is old'}
+  when: 'user name is empty|invalid auth token|revision of auth store is old|revision in header is old',
+  refused: not supported for learner}
 headers: {Authorization: '{login}'}
 files:
   login.sh: |

@@ -90,6 +90,8 @@ struct raft_probe_caller {
     char *token;                          /* from the last login; nullptr = there is none */
     uint64_t logins;                      /* that have ended */
     struct login_attempt *awaiting_login; /* oldest first; nullptr = no login is under way */
+    raft_id login_node;                   /* which that login asks */
+    uint32_t login_turn;                  /* the index of the next node, after a refusal */
     bool has_warned_of_rules;
     uint32_t open_count; /* requests of clients that wait for the server */
     struct raft_probe_field *kept[RAFT_RECIPE_KEPT_MAX];

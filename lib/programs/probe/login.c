@@ -103,6 +103,27 @@ static void end_login(struct raft_probe_caller *caller, const char *failure,
     }
 }
 
+static void send_login(struct raft_probe_caller *caller, raft_id node);
+
+/* A learner of etcd refuses every login, but accepts a token from another node. Returns the next
+ * node to ask, or 0. */
+static raft_id find_other_node(struct raft_probe_caller *caller, struct raft_probe_answer *answer)
+{
+    const struct raft_probe_field *refused = caller->login_rules.fields[RAFT_RECIPE_REFUSED];
+    if (caller->login_turn == 0 && !raft_probe_field_holds(refused, &answer->text)) {
+        return 0;
+    }
+
+    const struct raft_spec *spec = caller->words.spec;
+    while (caller->login_turn < spec->nodes_count) {
+        const struct raft_spec_node *node = &spec->nodes[caller->login_turn++];
+        if (node != caller->words.node && node->member != RAFT_SPEC_GONE) {
+            return node->id;
+        }
+    }
+    return 0;
+}
+
 static void take_login(void *context, struct raft_probe_answer *answer)
 {
     struct raft_probe_caller *caller = context;
@@ -110,22 +131,30 @@ static void take_login(void *context, struct raft_probe_answer *answer)
     /* The old token is dropped in any case, because the server may no longer want one. */
     free(caller->token);
     caller->token = read_token(caller, answer);
+
+    raft_id other = caller->token == nullptr ? find_other_node(caller, answer) : 0;
+    if (other != 0) {
+        send_login(caller, other);
+        return;
+    }
     caller->logins++;
 
     /* A successful response is not quoted, because it has the token. */
     char why[RAFT_PROBE_TEXT_BYTES] = "the value rule of the recipe's login finds no token";
     if (!answer->is_success) {
-        raft_probe_describe(caller, caller->words.node->id, "login", answer, false, why);
+        raft_probe_describe(caller, caller->login_node, "login", answer, false, why);
     }
 
     end_login(caller, caller->token == nullptr ? why : nullptr, answer);
 }
 
 /* The login has its own time limit. With that of a probe, a busy server might never finish one. */
-static void begin_login(struct raft_probe_caller *caller)
+static void send_login(struct raft_probe_caller *caller, raft_id node)
 {
+    caller->login_node = node;
     char why[RAFT_PROBE_TEXT_BYTES];
-    const struct raft_probe_request login = {.is_write = true,
+    const struct raft_probe_request login = {.node = node,
+                                             .is_write = true,
                                              .until = caller->login_rules.until,
                                              .timeout_ms = RAFT_PROBE_CLIENT_MS,
                                              .done = take_login,
@@ -145,7 +174,8 @@ static void await_login(struct login_attempt *attempt)
 
     *last = attempt;
     if (caller->awaiting_login == attempt) {
-        begin_login(caller);
+        caller->login_turn = 0;
+        send_login(caller, caller->words.node->id);
     }
 }
 

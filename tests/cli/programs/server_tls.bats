@@ -121,6 +121,29 @@ END
   refute_output --partial failed
 }
 
+@test "a node that refuses the login gets its token from another node, and shows its role" {
+  cat > "$BATS_TEST_TMPDIR/recipe.yaml" << 'END'
+run: python3 -S server.py {id} {port}
+probe: {http: 'GET {port}/status', role: '(leader|follower)'}
+login: {http: 'GET {port}/login', value: 'token=(\w+)', when: '401', refused: '503'}
+headers: {Authorization: '{login}'}
+files:
+  server.py: |
+    import http.server, sys
+    is_voter = sys.argv[1] == "3"
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            if self.path == "/login":
+                code, text = (200, "token=secret") if is_voter else (503, "")
+            else:
+                code, text = (200, "leader" if is_voter else "follower") if self.headers["Authorization"] == "secret" else (401, "")
+            self.wfile.write(("HTTP/1.0 %d -\r\n\r\n%s" % (code, text)).encode())
+    http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])), Handler).serve_forever()
+END
+  cluster_up 3 -f "$BATS_TEST_TMPDIR/recipe.yaml"
+  raftctl wait healthy leader=n3
+}
+
 @test "port --env repeats a value that ends with a comma" {
   raftctl up 2 -d -f - <<< $'run: python3 -m http.server -b {host} {port}\nclient_env: {HOSTS: "{host},", HOST: "{host}"}'
   assert_equal "$(raftctl port --env)" $'export HOSTS=127.0.0.1,127.0.0.1\nexport HOST=127.0.0.1'

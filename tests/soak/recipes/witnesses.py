@@ -74,8 +74,6 @@ class Etcd(Witness):
 
 
 class EtcdTls(Etcd):
-    flags = ()
-
     def variables(self):
         return self.ctl("port", "leader", "--env")
 
