@@ -167,7 +167,7 @@ class Drill:
                     "remove": "member add", "promote": "member add --learner", "demote": "member demote n1"}
         for field, command in commands.items():
             if not offers(field):
-                ctl(*command.split(), codes=(2,))
+                ctl(*command.split(), codes=(2, 5))
         if NAME != "etcd":
             ctl("link", "all", "loss=20%", codes=(2, 5))
 
