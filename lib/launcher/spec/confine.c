@@ -84,7 +84,7 @@ static const char *find_reason(const struct inspection *inspection, const char *
     if (raft_command_lists(lists->paths, name) &&
         (value == nullptr || !is_own_path(inspection, value))) {
         return "the server would change or delete files outside the node's directory; omit it, or "
-               "give a log a relative name (RAFTCTL_HOME moves the whole cluster)";
+               "give a log an unused relative name (RAFTCTL_HOME moves the whole cluster)";
     }
 
     if (raft_command_lists(lists->addresses, name) &&

@@ -444,7 +444,7 @@ static void arguments_that_lead_outside_the_cluster_are_refused(void **state)
         {"consul", "-hcl 'data_dir=\"/opt/consul\"'", "", "data_dir"},
         {"consul", "-config-file FILE", "{\"watches\": [{}]}", "watches"},
         {"etcd", "--log-outputs stderr,/var/log/etcd.log", "", "--log-outputs"},
-        {"etcd", "--log-outputs file:///var/log/etcd.log", "", "a relative name"},
+        {"etcd", "--log-outputs file:///var/log/etcd.log", "", "relative name"},
         {"zookeeper", "-Dorg.slf4j.simpleLogger.logFile=/var/log/zookeeper.log", "", "logFile"},
         {"zookeeper", "-Xlog:gc*:file=/var/log/gc.log:time", "", "-Xlog"},
         {"zookeeper", "-Xloggc:/var/log/gc.log -Xmx1g", "", "-Xlog"},
