@@ -37,7 +37,7 @@ is_running() { ! is_stopped "$1"; }
   raftctl resume n2
   wait_for leader=n2
   run -0 raftctl timeline
-  refute_output --regexp 'quorum|median 0'
+  refute_output --regexp 'quorum|median 0|~0.0'
   assert_output --partial 'whose successor led already'
 }
 

@@ -72,7 +72,10 @@ static struct cells make_cells(const struct raft_incident *incident)
     if (failover->has_candidate) {
         write_duration(failover->candidate_us, "", cells.first_candidate);
     }
-    if (failover->timing != RAFT_FAILOVER_UNTIMED) {
+
+    /* If the old leader was never seen to stop, nothing shows how long its replacement took. */
+    bool has_no_gap = failover->cause == RAFT_FAILOVER_REPLACED && failover->duration_us == 0;
+    if (failover->timing != RAFT_FAILOVER_UNTIMED && !has_no_gap) {
         write_duration(failover->duration_us, raft_failover_mark(failover), cells.failover);
     }
     return cells;

@@ -10,8 +10,26 @@
 
 enum { TEXT_BYTES = 128 };
 
+/* Each proved overlap lies within a doubt, which adds nothing if the probes' delay explains it. */
+static bool repeats_proof(const struct raft_overlaps *overlaps, const struct raft_overlap *doubt)
+{
+    for (size_t i = 0; i < overlaps->count; i++) {
+        const struct raft_overlap *proof = &overlaps->list[i];
+        bool is_within =
+            proof->begin.cluster_us >= doubt->begin.cluster_us && proof->end_us <= doubt->end_us;
+        if (proof->is_proved && is_within &&
+            raft_overlap_us(doubt) <= raft_overlap_us(proof) + RAFT_OVERLAP_UNSEEN_US) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_shown(const struct raft_timeline *timeline, const struct raft_overlap *overlap)
 {
+    if (!overlap->is_proved && repeats_proof(&timeline->overlaps, overlap)) {
+        return false;
+    }
     return overlap->begin.ns + raft_overlap_us(overlap) * 1000 >= timeline->begin;
 }
 
