@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "command/test_warnings.h"
+#include "spec/stored.h"
 #include "supervisor/spawn.h"
 
 struct name_key {
@@ -26,10 +27,7 @@ static struct name_key make_key(const struct call *call, const char *name)
 static bool has_had_node(const struct call *call, const char *name)
 {
     static struct raft_spec spec; /* static because it is large */
-    char path[PATH_MAX];
-    char why[256];
-    raft_paths_spec(&call->paths, path, sizeof path);
-    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK) {
+    if (!raft_stored_peek(&call->paths, &spec)) {
         return false;
     }
 

@@ -40,6 +40,17 @@ uint32_t check_count_failed(const struct raft_view_checks *checks)
     return count;
 }
 
+bool check_is_unsafe(const struct raft_shm *shm)
+{
+    struct raft_view_checks checks;
+    raft_view_checks_init(&checks);
+    raft_view_checks_read(&checks, shm);
+    bool has_failed = check_count_failed(&checks) > 0;
+
+    raft_view_checks_finish(&checks);
+    return has_failed;
+}
+
 struct raft_live_result check_result(const struct raft_view_checks *checks,
                                      enum raft_live_check check)
 {

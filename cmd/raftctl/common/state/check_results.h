@@ -11,6 +11,8 @@
 /* The worst state of all checks. */
 enum raft_live_state check_worst(const struct raft_view_checks *checks);
 uint32_t check_count_failed(const struct raft_view_checks *checks);
+/* Returns whether the events that the table still has show a violation. */
+bool check_is_unsafe(const struct raft_shm *shm);
 
 /* The result to print: a check that has compared nothing is "not checked". */
 struct raft_live_result check_result(const struct raft_view_checks *checks,

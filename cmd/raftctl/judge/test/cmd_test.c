@@ -24,6 +24,7 @@
 #include "inject/named_client.h"
 #include "process/sockets.h"
 #include "project/project.h"
+#include "project/recipes.h"
 #include "run_commands.h"
 #include "spec/recipe.h"
 #include "test/home.h"
@@ -304,9 +305,6 @@ static int abandon(const struct call *call, struct test_home *home, int code)
  * So it must be a client of a server. Other nodes may themselves be what the suite tests. */
 static enum test_use choose_required_use(const struct call *call)
 {
-    static struct raft_spec spec; /* static because they are large */
-    static struct raft_recipe recipe;
-    char message[512];
     if (raft_view_kind(call->view) == RAFT_KIND_BUILT_IN || options_given(&call->options, "like")) {
         return TEST_USE_DATA;
     }
@@ -315,10 +313,7 @@ static enum test_use choose_required_use(const struct call *call)
         return TEST_USE_ANY;
     }
 
-    must(call_spec(call, &spec));
-    must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, message, sizeof message),
-                 message);
-    return recipe.client[0] != '\0' ? TEST_USE_DATA : TEST_USE_ANY;
+    return recipes_read_stored(call)->client[0] != '\0' ? TEST_USE_DATA : TEST_USE_ANY;
 }
 
 /* `reason` is nullptr unless the command has failed, or could not begin. */

@@ -26,16 +26,8 @@ const struct command command_ls = {
 /* Has a user's program violated a rule of Raft? `status` shows the same in its first line. */
 static bool is_unsafe(const struct call *call)
 {
-    struct raft_view_checks checks;
-    if (call->shm == nullptr || raft_view_can(call->view, RAFT_CAN_REPORT)) {
-        return false;
-    }
-
-    raft_view_checks_init(&checks);
-    raft_view_checks_read(&checks, call->shm);
-    bool has_failed = check_count_failed(&checks) > 0;
-    raft_view_checks_finish(&checks);
-    return has_failed;
+    return call->shm != nullptr && !raft_view_can(call->view, RAFT_CAN_REPORT) &&
+           check_is_unsafe(call->shm);
 }
 
 /* What ls shows of one cluster. */

@@ -163,17 +163,6 @@ void needs_add_troubles(const struct call *call, struct raft_json *list)
     }
 }
 
-static bool is_unsafe(const struct call *call)
-{
-    struct raft_view_checks checks;
-    raft_view_checks_init(&checks);
-    raft_view_checks_read(&checks, call->shm);
-    bool has_failed = check_count_failed(&checks) > 0;
-    raft_view_checks_finish(&checks);
-
-    return has_failed;
-}
-
 void needs_print_status(const struct call *call, bool is_wide)
 {
     const struct needed_clusters needs = needs_list(call);
@@ -185,7 +174,7 @@ void needs_print_status(const struct call *call, bool is_wide)
         if (call_open(needed, true) == EXIT_DONE && needed->shm != nullptr) {
             raft_text_format(needed->view->name, sizeof needed->view->name, "%s",
                              needs.list[i].name);
-            status_print(needed, nullptr, is_wide, is_unsafe(needed));
+            status_print(needed, nullptr, is_wide, check_is_unsafe(needed->shm));
             explain_status(needed, nullptr);
         } else {
             printf("%s: down\n", needs.list[i].name);
