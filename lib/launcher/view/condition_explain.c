@@ -121,6 +121,10 @@ static void print_lag(const struct raft_view *view, const struct raft_view_node 
                    [RAFT_LAG_DIGEST] = {"has digest {digest}", " instead of {digest}"}};
     char text[RAFT_FIELD_TEXT_BYTES];
 
+    if (lag == RAFT_LAG_LEADER && node->node.leader == 0) {
+        fprintf(file, "; n%u knows no leader", node->id);
+        return;
+    }
     fprintf(file, "; n%u %s", node->id, raft_fields_format(formats[lag].of_node, view, node, text));
     fputs(raft_fields_format(formats[lag].of_leader, view, leader, text), file);
 }

@@ -239,6 +239,9 @@ static void converged_compares_each_field(void **state)
     expect_explanation(
         "converged",
         "(term 3); n2 is in term 2 instead of 3; n3 has commit index 4 instead of 10\n");
+    begin(3)[2].node.leader = 0;
+    assert_int_equal(judge()->leader, 1);
+    expect_explanation("converged", "(term 3); n3 knows no leader\n");
     begin(3)[2].node.commit = 4; /* A learner does not count. */
     view.nodes[0].node.config = (struct raft_config){
         3, {{1, RAFT_MEMBER_VOTER}, {2, RAFT_MEMBER_VOTER}, {3, RAFT_MEMBER_LEARNER}}};
