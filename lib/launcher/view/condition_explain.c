@@ -69,7 +69,7 @@ static void print_health(const struct raft_view *view, FILE *file)
 {
     fputs(raft_health_text(view->health), file);
     if (view->has_needed_trouble) {
-        fputs("; a cluster that it needs is not healthy", file);
+        fputs("; a cluster that it needs, or a link to it, has a fault", file);
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (raft_view_expects_vote(view, &view->nodes[i])) {

@@ -230,6 +230,24 @@ static bool is_handover_due(const struct raft_handover *handover, const struct s
                step->reading->election_timeout + RAFT_VIEW_PROBES_RENEWED_US;
 }
 
+/* The leader of an application may give up its role by exiting, which is no act. An exit that its
+ * recipe does not declare counts as that only if a fault may have ended its lease. */
+static bool has_resigned(const struct raft_succession *succession, const struct step *step)
+{
+    const struct raft_shm_event *event = step->event;
+    bool is_its_process =
+        event->type == RAFT_SHM_EVENT_PROCESS && event->node == succession->leader.id;
+    if (!step->reading->lacks_votes || !is_its_process) {
+        return false;
+    }
+
+    uint32_t repairs = succession->repairs_count;
+    bool follows_fault = step->leader->lack.kind != RAFT_SHM_LACKS_NOTHING ||
+                         (repairs > 0 && is_recent(step, succession->repairs[repairs - 1].at_us));
+    bool has_exited = event->data.down == RAFT_SHM_DOWN_UNASKED && event->process.exit_signal == 0;
+    return event->data.down == RAFT_SHM_DOWN_INTENDED || (has_exited && follows_fault);
+}
+
 /* Returns the act by which this event has stopped the leader; UNKNOWN = it is none. */
 static enum raft_failover_cause find_act(const struct raft_succession *succession,
                                          const struct step *step)
@@ -247,6 +265,9 @@ static enum raft_failover_cause find_act(const struct raft_succession *successio
         return RAFT_FAILOVER_UNKNOWN;
     }
 
+    if (has_resigned(succession, step)) {
+        return RAFT_FAILOVER_UNKNOWN;
+    }
     if (leader->process == RAFT_SHM_PROCESS_PAUSED) {
         return RAFT_FAILOVER_PAUSED;
     }
@@ -343,15 +364,8 @@ static void prove_interruption(struct raft_succession *succession, const struct 
 
     succession->interruption.proved = step->now;
 
-    /* A leader that lacks a needed cluster may give up its role by exiting, which is no act. */
-    const struct raft_shm_event *event = step->event;
-    bool has_exited =
-        event->data.down == RAFT_SHM_DOWN_INTENDED ||
-        (event->data.down == RAFT_SHM_DOWN_UNASKED && event->process.exit_signal == 0);
-    bool has_given_up = has_exited && succession->interruption.lack.kind != RAFT_SHM_LACKS_NOTHING;
-
     enum raft_failover_cause cause = find_act(succession, step);
-    if (cause != RAFT_FAILOVER_UNKNOWN && cause != RAFT_FAILOVER_SUSPEND && !has_given_up) {
+    if (cause != RAFT_FAILOVER_UNKNOWN && cause != RAFT_FAILOVER_SUSPEND) {
         begin_interruption(succession, step);
     }
     succession->interruption.is_unproven = false;
@@ -841,7 +855,12 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
     struct raft_instant elected =
         keep_in_term(succession, raft_succession_go_back(step->reading, step->now, ago_us));
 
-    if (has_predecessor) {
+    /* If the newer of two leaders of an application leaves, the older one has led all the time. */
+    bool has_led = step->reading->lacks_votes && raft_reading_runs(&winner->before) &&
+                   winner->before.role == RAFT_READING_LEADER;
+    if (has_led) {
+        succession->last = (struct raft_failover){.timing = RAFT_FAILOVER_UNTIMED};
+    } else if (has_predecessor) {
         succession->last = make_failover(succession, step, leader, elected);
     }
 
@@ -867,7 +886,7 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
 
     step->leader = winner;
     watch_leader(succession, step);
-    return has_predecessor && succession->last.cause != RAFT_FAILOVER_RESTORE;
+    return has_predecessor && !has_led && succession->last.cause != RAFT_FAILOVER_RESTORE;
 }
 
 static void note_freeze(struct raft_succession *succession, const struct step *step)

@@ -138,7 +138,7 @@ struct raft_failover_summary raft_failovers_summarize(const struct raft_failover
             continue;
         }
 
-        /* A successor that has led already says nothing about the time to replace a leader. */
+        /* Leaders that overlap say nothing about the time to replace one. */
         if (one->duration_us == 0) {
             summary.overlap_count++;
             continue;

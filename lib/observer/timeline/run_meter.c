@@ -286,6 +286,9 @@ struct raft_run_figures raft_run_meter_read(const struct raft_run_meter *meter,
     figures.has_open_overlap = raft_overlaps_are_open(overlaps);
     figures.is_growing |= figures.has_open_overlap;
 
+    /* The cause may be unknown if the leader of an application has given up its role. */
+    figures.awaits_successor |= meter->timeline.reading.lacks_votes && succession->has_left;
+
     /* The leader of an application keeps its role until its lease ends, and its successor may need
      * as long again. A leader that is still there after that stays by design. */
     const struct raft_failover *interruption = &succession->interruption;

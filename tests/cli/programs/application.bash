@@ -21,6 +21,8 @@ files:
     import os, signal, socket, time
     asked = []
     signal.signal(signal.SIGTERM, lambda *_: asked.append(True))
+    while os.path.exists("{folder}/slow"):
+        time.sleep(0.05)
     listener = socket.create_server(("127.0.0.1", {port}))
     shown = None
     while not asked or os.path.exists("{folder}/drains"):

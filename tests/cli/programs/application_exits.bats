@@ -47,6 +47,20 @@ end_with() { echo "$1" > data/default/n1/end; }
   run ! grep -c 'exited with an error' report.html
 }
 
+@test "the failover of a leader that exits after a pause counts from the pause" {
+  up_app 'intended_exit: {code: 3}' 'election_timeout_ms: 60000'
+  raftctl pause n1
+  set_role n1 exit
+  raftctl resume n1
+  wait_for --after 0 'event intended' 'up n1'
+  set_role n1 follower
+  set_role n2 leader
+  wait_for leader=n2
+  run -0 raftctl timeline
+  assert_line --regexp 'n1 paused +n. .*n1 was paused'
+  refute_output --partial 'went down'
+}
+
 @test "another exit than the declared one stays a crash" {
   ulimit -c 0
   up_ending 'intended_exit: {log: lease lost}'

@@ -36,9 +36,11 @@ is_running() { ! is_stopped "$1"; }
   wait_for leader=n1
   raftctl resume n2
   wait_for leader=n2
+  raftctl kill n2
+  wait_for leader=n1
   run -0 raftctl timeline
-  refute_output --regexp 'quorum|median 0|~0.0'
-  assert_output --partial 'whose successor led already'
+  refute_output --regexp 'quorum|median 0|~0.0|n2 down|n2 paused'
+  assert_output --partial 'without a gap'
 }
 
 @test "an instance that leads while it stops causes an overlap" {
@@ -51,6 +53,17 @@ is_running() { ! is_stopped "$1"; }
   has_role n1 leader
   rm data/default/n1/drains
   wait $!
+}
+
+@test "assert waits for the first role of an instance that is starting" {
+  up_app
+  raftctl stop n2
+  touch data/default/n2/slow
+  "$RAFTCTL_BIN" start n2 3>&- &
+  until_true eval '[[ $(raftctl status n2 -o process) == starting ]]'
+  { raftctl wait leader=n1 --hold 700ms && rm data/default/n2/slow; } 3>&- &
+  raftctl assert overlap=0 --hold 100ms
+  wait_for healthy
 }
 
 @test "a handover while the leader stops is neither an overlap nor a failover" {

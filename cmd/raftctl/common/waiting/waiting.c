@@ -19,6 +19,7 @@
 #include "state/metering.h"
 #include "view/condition_term.h"
 
+enum { ROLE_MS = 10000 }; /* how long `assert` waits for an instance to show its role */
 enum { SETTLE_MS = 1000, LATE_SERVER_MS_MAX = 10000, REPORT_MS = 5000, RECHECK_NS = 20000000 };
 enum { KEEP_WAITING = -1 }; /* in place of an exit code */
 
@@ -281,6 +282,18 @@ static void sleep_until_change(const struct call *call, const struct raft_condit
     (void)raft_shm_bell_wait(call->shm, bell, ns); /* The caller reads the clock. */
 }
 
+/* Is the condition unknown only because an instance, such as one that is starting, has yet to show
+ * its role? That role then decides the overlap for the whole time before it. */
+static bool awaits_role(const struct raft_condition *condition)
+{
+    for (uint32_t i = 0; i < condition->terms_count; i++) {
+        if (condition->terms[i].is_unknown && condition->terms[i].kind != RAFT_CONDITION_OVERLAP) {
+            return false;
+        }
+    }
+    return condition->figures.has_open_overlap && raft_condition_may_hold(condition);
+}
+
 int waiting_watch(struct call *call, struct raft_condition *condition,
                   struct raft_shm_cursor *cursor, uint64_t duration_ms)
 {
@@ -301,6 +314,12 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
             begin + raft_condition_find_patience_ms(condition, call->view) * 1000000;
         if (!holds && raft_clock_ns() < samples_end) {
             sleep_until_change(call, condition, bell, samples_end);
+            continue;
+        }
+
+        uint64_t role_end = end + ROLE_MS * UINT64_C(1000000);
+        if (!holds && awaits_role(condition) && raft_clock_ns() < role_end) {
+            sleep_until_change(call, condition, bell, role_end);
             continue;
         }
 

@@ -94,7 +94,7 @@ function showSafety(parent) {
   const hasPassed = !data.test && data.verdict?.passed !== false;
   const isGood = hasPassed && held > 0 && unknown.length + unchecked.length === 0;
   // The rules of Raft say nothing about an application itself.
-  if (data.needs) add(parent, "p", `No violations found. ${held} of ${all} invariants of ${data.needs.map((need) => need.name).join(" and ")} were checked.`, "figure");
+  if (data.needs) add(parent, "p", `${data.overlaps?.some((one) => one.proved) ? "Two instances led at once. " : ""}No violations found. ${held} of ${all} invariants of ${data.needs.map((need) => need.name).join(" and ")} were checked.`, "figure");
   else add(parent, "p", hasPassed && held === all ? `Safe: all ${all} invariants were checked, and no violations were found.` : `No violations found. ${held} of ${all} invariants were checked.`, isGood ? "good" : "figure");
   if (unknown.length > 0) add($("coverage"), "p", `${unknown.length} of ${all} are unknown: events were overwritten, or a node was edited by hand.`);
   if (untested.length > 0) add($("coverage"), "p", `This run provided too little evidence to check ${untested.length > 1 ? "these rules" : "this rule"}: ${untested.map((check) => check.demands ? ofNeed(check) + check.demands : nameCheck(check)).join("; ")}.`);

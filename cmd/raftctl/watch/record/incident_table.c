@@ -110,7 +110,7 @@ static void summarize_failovers(const struct raft_failover_summary *sum, char te
         }
         if (sum->overlap_count > 0) {
             raft_text_append(text, SUMMARY_TEXT,
-                             "not in the median: %zu whose successor led already\n",
+                             "not in the median: %zu without a gap between the leaders\n",
                              sum->overlap_count);
         }
     }
