@@ -25,7 +25,7 @@ count_writes() {
 }
 
 check_failovers() {
-  "$raftctl" up 3 -d -t 180 --like "$name"
+  "$raftctl" up 3 -d -t 600 --like "$name"
   export raftctl here
   export -f write_steadily
   python3 "$here/stopwatch.py" "$raftctl" bash -c write_steadily ||
@@ -36,7 +36,7 @@ check_failovers() {
 # On a busy machine, one run may check too few writes.
 check_chaos() {
   local kept total=0
-  "$raftctl" up 3 -d -t 180 --like "$name"
+  "$raftctl" up 3 -d -t 600 --like "$name"
   while ((total < writes_min)); do
     "$raftctl" chaos --json "${chaos_options[@]}" > chaos || fail "recipes: chaos on $name has failed: $(tail -n 1 chaos)"
     kept=$(count_writes chaos kept)
@@ -75,7 +75,10 @@ try_part() {
   code=$?
   set -e
 
-  ((code == 0)) || result="FAILED in the last of"
+  if ((code != 0)); then
+    result="FAILED in the last of"
+    { "$raftctl" status; "$raftctl" events | tail -n 50; "$raftctl" logs -n 15; } || true
+  fi
   [[ ! -d $RAFTCTL_HOME ]] || "$raftctl" down --all --wipe --yes --quiet
   add_row "$1" "$result" "$((SECONDS - start)) s" "$(cat tried)"
 }

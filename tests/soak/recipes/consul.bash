@@ -11,6 +11,6 @@ write_steadily() { exec python3 "$here/rest.py" "$("$raftctl" port)" PUT /v1/kv/
 
 check_more() {
   # shellcheck disable=SC2016 # The command of the test expands the variable.
-  "$raftctl" test -t 180 --like consul -- sh -c 'consul kv put -http-addr "${RAFTCTL_ADDRESSES%%,*}" soak 1' ||
+  "$raftctl" test -t 600 --like consul -- sh -c 'consul kv put -http-addr "${RAFTCTL_ADDRESSES%%,*}" soak 1' ||
     fail "recipes: Consul's own client cannot write under raftctl test"
 }

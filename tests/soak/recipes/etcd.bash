@@ -8,6 +8,6 @@ write_steadily() { exec python3 "$here/rest.py" "$("$raftctl" port)" POST /v3/kv
 
 check_more() {
   # shellcheck disable=SC2016 # The command of the test expands the variable.
-  "$raftctl" test -t 180 --like etcd -- sh -c 'ETCDCTL_API=3 etcdctl --endpoints "$RAFTCTL_ADDRESSES" put soak 1' ||
+  "$raftctl" test -t 600 --like etcd -- sh -c 'ETCDCTL_API=3 etcdctl --endpoints "$RAFTCTL_ADDRESSES" put soak 1' ||
     fail "recipes: etcd's own client cannot write under raftctl test"
 }

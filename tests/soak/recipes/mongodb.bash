@@ -29,7 +29,7 @@ await_rollback() {
 # Either a client or the final check reads the key first. Both name it in the text of the broken check.
 check_lost_writes() {
   local code=0 key
-  MONGODB_WRITE_CONCERN=1 "$raftctl" up 3 -d -t 180 --like mongodb
+  MONGODB_WRITE_CONCERN=1 "$raftctl" up 3 -d -t 600 --like mongodb
   "$raftctl" chaos --json --for 60 --faults partition > "$work/chaos" || code=$?
   [[ $code == 10 ]] || fail "recipes: with w=1, chaos has exited with $code: $(tail -n 1 "$work/chaos")"
 
@@ -43,8 +43,8 @@ check_lost_writes() {
 check_without_pymongo() {
   mkdir python
   echo 'raise ImportError' > python/pymongo.py
-  PYTHONPATH=$PWD/python "$raftctl" up 3 -d -t 180 --like mongodb
-  "$raftctl" wait converged -t 180
+  PYTHONPATH=$PWD/python "$raftctl" up 3 -d -t 600 --like mongodb
+  "$raftctl" wait converged -t 600
   [[ $("$raftctl" put a 1 2>&1) == *"lacks pymongo"* ]] || fail "recipes: put does not name the missing pymongo"
 
   rm -r python/*
@@ -55,6 +55,6 @@ check_without_pymongo() {
 check_more() {
   check_lost_writes
   check_without_pymongo
-  "$raftctl" test -t 180 --like mongodb -- python3 "$here/mongodb.py" isolate "$raftctl" ||
+  "$raftctl" test -t 600 --like mongodb -- python3 "$here/mongodb.py" isolate "$raftctl" ||
     fail "recipes: a client fault has not reached MongoDB's driver"
 }

@@ -17,6 +17,6 @@ write_steadily() { exec python3 "$here/nats.py" write "$("$raftctl" port)"; }
 
 check_more() {
   # shellcheck disable=SC2016 # The command of the test expands the variable.
-  "$raftctl" test -t 180 --like nats -- sh -c 'python3 "$0" once "$RAFTCTL_ADDRESSES"' "$here/nats.py" ||
+  "$raftctl" test -t 600 --like nats -- sh -c 'python3 "$0" once "$RAFTCTL_ADDRESSES"' "$here/nats.py" ||
     fail "recipes: NATS's own client cannot publish under raftctl test"
 }

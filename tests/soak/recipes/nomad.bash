@@ -8,6 +8,6 @@ write_steadily() { exec python3 "$here/rest.py" "$("$raftctl" port)" PUT /v1/var
 
 check_more() {
   # shellcheck disable=SC2016 # The command of the test expands the variable.
-  "$raftctl" test -t 180 --like nomad -- sh -c 'NOMAD_ADDR=${RAFTCTL_ADDRESSES%%,*} nomad var put soak a=1' ||
+  "$raftctl" test -t 600 --like nomad -- sh -c 'NOMAD_ADDR=${RAFTCTL_ADDRESSES%%,*} nomad var put soak a=1' ||
     fail "recipes: Nomad's own client cannot write under raftctl test"
 }

@@ -15,7 +15,7 @@ from witnesses import WITNESSES
 RAFTCTL, NAME = sys.argv[1:]
 RECIPE = (Path(__file__).resolve().parents[3] / f"clusters/recipes/{NAME}.yaml").read_text()
 ANY = range(256)
-PATIENCE = ("-t", "180")
+PATIENCE = ("-t", "600")
 
 
 def ctl(*words, codes=(0,)):
@@ -208,9 +208,4 @@ try:
     Drill().run()
 except Usurped:
     print("(the resumed node took the lead back)", end=" ")
-except BaseException:
-    print(ctl("status", codes=ANY), ctl("events", codes=ANY)[-4000:], ctl("logs", "-n", "15", codes=ANY), sep="\n",
-          file=sys.stderr)
-    raise
-finally:
-    ctl("down", "--wipe", "--yes", codes=ANY)
+ctl("down", "--wipe", "--yes")

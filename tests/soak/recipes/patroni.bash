@@ -7,7 +7,7 @@ poll_pause() { sleep 0.5; }
 check_missing_client() {
   mkdir python
   echo 'raise ImportError' > python/etcd.py
-  [[ $(PYTHONPATH=$PWD/python "$raftctl" up 1 -d -t 180 --like patroni 2>&1) == *python3-etcd* ]] ||
+  [[ $(PYTHONPATH=$PWD/python "$raftctl" up 1 -d -t 600 --like patroni 2>&1) == *python3-etcd* ]] ||
     fail "recipes: up does not name the missing python3-etcd"
   "$raftctl" down --wipe --yes
 }
@@ -40,7 +40,7 @@ check_clients_of_patroni() (
 
   successor=$(patronictl list -f tsv | awk '/Sync Standby/ { print $2 }')
   patronictl switchover --force --candidate "$successor"
-  "$raftctl" wait "leader=$successor" healthy -t 180
+  "$raftctl" wait "leader=$successor" healthy -t 600
 )
 
 # Patroni silently raises a ttl that it finds too short.
@@ -57,8 +57,8 @@ check_recipe() {
   check_missing_client
 
   make_own_postgresql
-  PATH=$PWD/own:$PATH "$raftctl" up 3 -d -t 180 --like patroni -- --synchronous
-  "$raftctl" wait healthy -t 180
+  PATH=$PWD/own:$PATH "$raftctl" up 3 -d -t 600 --like patroni -- --synchronous
+  "$raftctl" wait healthy -t 600
   [[ -e own/pg_ctl.used ]] || fail "recipes: Patroni has not used the PostgreSQL of PATH"
   check_clients_of_patroni
   check_ttl

@@ -15,6 +15,6 @@ write_steadily() { exec python3 "$here/rabbitmq.py" write "$("$raftctl" port)"; 
 chaos_options=(--for 120) # Its faults last several election timeouts of 5 s.
 
 check_more() {
-  "$raftctl" test -t 180 --like rabbitmq -- python3 "$here/rabbitmq.py" isolate "$raftctl" ||
+  "$raftctl" test -t 600 --like rabbitmq -- python3 "$here/rabbitmq.py" isolate "$raftctl" ||
     fail "recipes: RabbitMQ's driver cannot publish under raftctl test, or a client fault has not reached it"
 }

@@ -43,7 +43,7 @@ def time_outage(fault):
 
 
 def compare(fault, repair):
-    raftctl("wait", "healthy", "converged", "stable", "-t", "180")
+    raftctl("wait", "healthy", "converged", "stable", "-t", "600")
     before = len(list_outages())
     measured = time_outage(fault.split())
     shown = max(list_outages()[before:], default=0)

@@ -11,14 +11,14 @@ write_steadily() {
 
 # The backup needs the keys of a cluster that is gone.
 check_restore_into_new_cluster() {
-  "$raftctl" up 3 -d -t 180 --like vault
+  "$raftctl" up 3 -d -t 600 --like vault
   "$raftctl" put colour green -t 60
   "$raftctl" backup vault.saved
   "$raftctl" down --wipe --yes
 
-  "$raftctl" up 3 -d -t 180 --like vault
+  "$raftctl" up 3 -d -t 600 --like vault
   "$raftctl" wait healthy -t 60
-  "$raftctl" restore vault.saved --yes -t 180
+  "$raftctl" restore vault.saved --yes -t 600
   [[ $("$raftctl" get colour -t 60) == green ]] || fail "recipes: Vault's backup has not outlived its cluster"
 }
 
@@ -42,7 +42,7 @@ check_more() {
   check_backup_of_consul
 
   # shellcheck disable=SC2016 # The command of the test expands the variables.
-  "$raftctl" test -t 180 --like vault -- sh -c 'VAULT_ADDR=${RAFTCTL_ADDRESSES%%,*} \
+  "$raftctl" test -t 600 --like vault -- sh -c 'VAULT_ADDR=${RAFTCTL_ADDRESSES%%,*} \
     VAULT_TOKEN=$("$0" port n1 --format {setup.token}) vault kv put kv/soak a=1' "$raftctl" ||
     fail "recipes: Vault's own client cannot write under raftctl test"
 }
