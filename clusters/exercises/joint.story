@@ -10,10 +10,10 @@ partition n1,n2,n3 n4,n5
 change n1 voters=n1,n4,n5
 run for 20ms
 expect n1,n2,n3 last=2 commit=1
-# > So n1 first appends a joint configuration. Elections and commits now need two of the old voters and also two of the new ones. All old voters have entry 2, but n1 is the only new one, so it is not committed.
+# > So n1 first appends a joint configuration. Elections and commits now need two of the old voters and also two of the new ones. All old voters have entry 2, but n4 and n5 are cut off, so it is not committed.
 heal
 run until n1 commit=2
-# > Two of the old voters and two of the new ones have the joint entry, so it is committed. Every later leader will have it, so the old voters can no longer decide alone. Only now does n1 append the new list by itself.
+# > A majority of the old voters and of the new ones has the joint entry, so it is committed. Every later leader will have it, so the old voters can no longer decide alone. Only now does n1 append the new list by itself.
 run until n1,n4,n5 commit=3
 kill n2,n3
 put x 2

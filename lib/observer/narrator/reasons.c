@@ -266,7 +266,7 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
 
     reason->kind = RAFT_REASON_SPLIT;
     raft_reasons_split(present->list, votes, present->count, view->quorum, reason->text);
-    raft_say_retry(RAFT_SPEECH(reason->more));
+    raft_say_retry(RAFT_SPEECH(reason->more), false);
     return true;
 }
 
@@ -401,22 +401,6 @@ static bool explain_candidate(const struct present *present, struct raft_reason 
         write_candidate(present, best, reason);
     }
     return best != nullptr;
-}
-
-const char *raft_reasons_step_down(uint64_t reason)
-{
-    static const char *const texts[] = {
-        [RAFT_STEP_DOWN_TERM] = "It has seen a higher term.",
-        [RAFT_STEP_DOWN_LEADER] = "It has heard from another leader in its term.",
-        [RAFT_STEP_DOWN_QUORUM] = "No majority has answered its heartbeats in time.",
-        [RAFT_STEP_DOWN_DISK] = "Its disk is full.",
-        [RAFT_STEP_DOWN_REMOVED] = "It is no longer a voter.",
-        [RAFT_STEP_DOWN_DISK_HANGS] = "Its disk is not responding."};
-    if (reason == 1 + RAFT_READING_OWN_TIME) {
-        return "By its own clock, it has not heard from a majority in time.";
-    }
-    /* `reason` is 1 + the enum value. For 0 (not known) the subtraction wraps around. */
-    return reason - 1 < sizeof texts / sizeof texts[0] ? texts[reason - 1] : "";
 }
 
 static void explain_previous_leader(const struct raft_elected *leader, struct raft_reason *reason)

@@ -57,7 +57,7 @@ uint32_t raft_reasons_received(const struct raft_view_node *node,
 /* Returns why a leader has stepped down, for 1 + enum raft_step_down_reason; else "". */
 const char *raft_reasons_step_down(uint64_t reason);
 
-/* -- the past (reasons_elections.c) -------------------------------------------------------------*/
+/* -- the past (elections.c) ---------------------------------------------------------------------*/
 
 /* Writes "Split vote in term 8: n1 has 2, n2 has 2; a leader needs 3."; quorum 0 = unknown.
  */

@@ -9,6 +9,7 @@
 #define RAFT_NARRATOR_SAY_H
 
 #include "raft/effect.h"
+#include "timeline/elections.h"
 
 /* A terminated text in the caller's buffer. */
 struct raft_speech {
@@ -28,12 +29,22 @@ struct raft_subject {
 [[gnu::format(printf, 2, 3)]]
 void raft_say(struct raft_speech speech, const char *format, ...);
 
-/* -- elections --------------------------------------------------------------------------------- */
+/* -- elections (elections.c) ------------------------------------------------------------------- */
+
+/* What has happened, and the reason for it. */
+struct raft_telling {
+    struct raft_speech text;
+    struct raft_speech why;
+};
 
 struct raft_said_request {
     bool is_pre;
-    bool has_timed_out; /* the sentence begins with the timeout */
+    bool follows_pre_vote;
+    bool is_simulated;
     raft_term term;
+    struct raft_trigger trigger;
+    raft_id earlier_candidate; /* that has asked since this one timed out; 0 = none */
+    uint32_t voters;           /* 0 = unknown */
 };
 
 struct raft_said_answer {
@@ -49,6 +60,8 @@ struct raft_said_refusal {
     bool is_pre;
     raft_id voted_for; /* 0 = it is not named */
     bool is_own_vote;  /* the only voter is `voted_for` */
+    bool leads;
+    uint64_t heard; /* 1 + the ms since it has heard its leader; 0 = unknown */
 };
 
 /* The end of a voter's log, compared with that of the candidate (Raft paper 5.4.1). */
@@ -62,15 +75,20 @@ enum raft_said_logs {
     RAFT_LOGS_HIGHER_TERM
 };
 
-struct raft_said_tally {
-    raft_id candidate;
+/* Each number is 0 if it is unknown. */
+struct raft_said_win {
+    bool is_unelected;
+    raft_term term;
     uint32_t votes;
+    uint32_t voters;
 };
 
-void raft_say_request(struct raft_speech speech, struct raft_subject candidates,
-                      struct raft_said_request request);
-void raft_say_why_request(struct raft_speech speech, bool is_pre);
-void raft_say_answer(struct raft_speech speech, struct raft_subject voters,
+void raft_say_request(struct raft_telling out, struct raft_subject candidates,
+                      const struct raft_said_request *request);
+/* For a candidate that tries again without a chance. It reaches so many of the voters. */
+void raft_say_attempt(struct raft_telling out, raft_id candidate, bool shows_timer,
+                      uint32_t reached, uint32_t voters);
+void raft_say_answer(struct raft_telling out, struct raft_subject voters,
                      struct raft_said_answer answer);
 void raft_say_why_refused(struct raft_speech speech, bool is_one, struct raft_said_refusal refusal);
 
@@ -78,16 +96,15 @@ void raft_say_why_refused(struct raft_speech speech, bool is_one, struct raft_sa
 void raft_say_logs(struct raft_speech speech, bool is_one, raft_id candidate, const char *last,
                    enum raft_said_logs logs);
 
-/* Sorts the list, and names as many candidates as fit. A quorum of 0 is unknown. */
-void raft_say_split(struct raft_speech speech, raft_term term, struct raft_said_tally list[],
-                    uint32_t count, uint32_t quorum);
-void raft_say_retry(struct raft_speech speech);
-void raft_say_why_retry(struct raft_speech speech);
+/* `trouble` is that of the voter's disk, such as "is full". */
+void raft_say_unsent_vote(struct raft_speech speech, raft_id voter, const char *trouble);
 
-/* In these, a term or a number of voters of 0 is unknown. */
-void raft_say_win(struct raft_speech speech, raft_id leader, raft_term term, bool is_unelected);
-void raft_say_why_won(struct raft_speech speech, uint64_t votes, uint64_t voters, bool is_brief);
-void raft_say_unelected(struct raft_speech speech);
+/* Sorts the list, and names as many candidates as fit. A quorum of 0 is unknown. */
+void raft_say_split(struct raft_speech speech, raft_term term, struct raft_candidate_votes list[],
+                    uint32_t count, uint32_t quorum);
+void raft_say_retry(struct raft_speech speech, bool has_reason);
+
+void raft_say_win(struct raft_telling out, raft_id leader, struct raft_said_win win);
 void raft_say_step_down(struct raft_speech speech, raft_id leader, raft_term term, bool is_past);
 
 /* For a leader that does not report why it steps down. For others, see raft_reasons_step_down(). */

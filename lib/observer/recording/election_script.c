@@ -15,8 +15,7 @@
 #include "base/assert.h"
 #include "base/bits.h"
 #include "base/text.h"
-#include "recording/internal.h"
-#include "recording/moments.h"
+#include "recording/moment_list.h"
 
 enum { STEPS_MAX = 64 }; /* A node that is cut off may campaign for hours. */
 
@@ -70,7 +69,7 @@ static struct raft_script_node describe_candidate(const struct election_telling 
                            node->is_pre ? "pre-vote" : raft_scene_role_name(node->role));
 
     /* A leader that was elected earlier has no count to show. */
-    bool counts = leads ? node->term == telling->moment->election.term : !node->is_pre;
+    bool counts = leads ? node->term == telling->moment->term : !node->is_pre;
     if (counts && node->vote == node->id && node->votes && !telling->scene.hides_majorities) {
         raft_text_append(shown.status, sizeof shown.status, " %u/%u",
                          raft_count_bits(node->counted_votes), raft_scene_voters(&telling->scene));
@@ -85,8 +84,7 @@ static struct raft_script_node describe_node(const struct election_telling *tell
 {
     const struct raft_past_moment *moment = telling->moment;
     const struct raft_scene_node *node = raft_scene_find(&telling->scene, id);
-    const struct raft_scene_node *winner =
-        raft_scene_find(&telling->scene, moment->election.leader);
+    const struct raft_scene_node *winner = raft_scene_find(&telling->scene, moment->leader);
     if (node == nullptr || node->role == RAFT_SCENE_DOWN) {
         return raft_script_status(RAFT_TONE_BAD, "down");
     }
@@ -161,16 +159,14 @@ static void take_sentence(struct election_telling *telling,
     if (is_told) {
         add_step(telling, change);
     }
-    telling->has_win |= fact == RAFT_FACT_WON && change->node == moment->election.leader;
+    telling->has_win |= fact == RAFT_FACT_WON && change->node == moment->leader;
 }
 
 /* -- arrows ------------------------------------------------------------------------------------ */
 
 static void take_send(struct election_telling *telling, const struct raft_recording_change *send)
 {
-    const struct raft_scene_node *from = raft_scene_find(&telling->scene, send->node);
-    const struct raft_scene_node *to = raft_scene_find(&telling->scene, send->send.to);
-    if (send->time < telling->moment->cause_begin || to == nullptr ||
+    if (send->time < telling->moment->cause_begin ||
         send->time > telling->moment->after.real + RAFT_FLOWS_OVERDUE_NS) {
         return;
     }
@@ -178,7 +174,7 @@ static void take_send(struct election_telling *telling, const struct raft_record
     telling->flights = raft_array_reserve(telling->flights, &telling->flights_room,
                                           telling->flights_count + 1, sizeof *telling->flights);
     telling->flights[telling->flights_count++] = (struct told_flight){
-        .send = send, .is_lost = to->role == RAFT_SCENE_DOWN || to->side != from->side};
+        .send = send, .is_lost = raft_scene_is_blocked(&telling->scene, send->node, send->send.to)};
 }
 
 /* The flights have consecutive numbers. */
@@ -332,7 +328,7 @@ bool raft_moment_narrate_election(const struct raft_recording *recording,
         add_flight(telling, &telling->flights[i]);
     }
 
-    script->is_open = moment->election.won == 0;
+    script->is_open = moment->leader == 0;
     script->is_incomplete =
         moment->lacks_records || (script->arrows_count == 0 && script->nodes_count > 1);
 

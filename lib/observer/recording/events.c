@@ -80,9 +80,11 @@ static void read_event(struct raft_recording *recording, const struct raft_shm_e
         struct raft_shm_event end = *event;
         end.process.state = RAFT_SHM_PROCESS_DOWN;
         raft_reading_event(&recording->reading, &end);
+        raft_elections_event(&recording->elections, &recording->reading, &end, recording->now);
     }
 
     raft_reading_event(&recording->reading, event);
+    raft_elections_event(&recording->elections, &recording->reading, event, recording->now);
 }
 
 /* Tells what happens to the processes of a needed cluster, and what an instance then lacks. */
@@ -298,7 +300,7 @@ static void record_leader_step(struct raft_recording *recording, const struct ra
     raft_steps_mark_end(recording);
 
     /* A trace has stored it for this one step. */
-    raft_recording_info(recording, node->id)->append_receiver = 0;
+    raft_recording_info(recording, node->id)->is_unelected = false;
 }
 
 /* Records the role of a node whose votes are seen. It makes a step only if a leader steps down, or
@@ -311,7 +313,7 @@ static void record_role(struct raft_recording *recording, const struct raft_shm_
     raft_term term = event->role.term > node->term ? event->role.term : node->term;
 
     /* An election that was seen has its step from the trace WON. */
-    if (role == RAFT_SCENE_LEADER && info->append_receiver != 0) {
+    if (role == RAFT_SCENE_LEADER && info->is_unelected) {
         const struct raft_fact win = {
             .kind = RAFT_FACT_WON, .is_unelected = true, .node = node->id, .term = term};
         record_leader_step(recording, &win, role, term);

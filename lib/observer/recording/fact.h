@@ -17,7 +17,7 @@
     X(NETWORK, "network") /* a fault; without a text, the sides have changed */                    \
     X(ASK, "ask")         /* a candidate asks for votes */                                         \
     X(ANSWER, "answer")   /* to the candidate `peer` */                                            \
-    X(SPLIT, "split")                                                                              \
+    X(SPLIT, "split")     /* one for each candidate `peer` */                                      \
     X(WON, "won")                                                                                  \
     X(LEAVE, "leave")   /* a leader steps down */                                                  \
     X(WRITE, "write")   /* a leader appends entries */                                             \
@@ -106,7 +106,7 @@ struct raft_fact {
         uint64_t has_hidden_cuts; /* NETWORK: the sides do not show all cuts */
         uint64_t silence_ms;      /* ASK: since it heard a leader */
         uint64_t refusal;         /* ANSWER: 1 + enum raft_vote_reason; 0 = it says yes */
-        uint64_t votes;           /* WON: 0 = they were not read */
+        uint64_t votes;           /* SPLIT, WON: 0 = they were not read */
         uint64_t step_down;       /* LEAVE: 1 + enum raft_step_down_reason; 0 = not known */
         uint64_t entry_type;      /* WRITE: 1 + enum raft_entry_type; 0 = not known */
         uint64_t copies;          /* DELETE: of the first entry */

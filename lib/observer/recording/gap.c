@@ -94,6 +94,7 @@ void raft_recording_resume(struct raft_recording *recording, const struct raft_a
     if (state->faults_count > 0) { /* Each has the cuts of all. */
         raft_cuts_of_event(&state->faults[0], &cuts);
     }
+    raft_elections_gap(&recording->elections, time);
     raft_reading_gap(&recording->reading);
     raft_reading_resume(&recording->reading, view, &cuts);
 

@@ -19,6 +19,7 @@
 
 #include "archive/archive.h"
 #include "recording/fact.h"
+#include "timeline/elections.h"
 #include "timeline/flows.h"
 
 /* Each kind names its member of the union in struct raft_recording_change. */
@@ -60,13 +61,19 @@ enum raft_recording_member {
     RAFT_RECORDING_LEARNER
 };
 
+/* A node that cannot win goes on campaigning, which a page tells only twice. */
+enum raft_recording_repetition {
+    RAFT_RECORDING_NEWS,
+    RAFT_RECORDING_SECOND_ATTEMPT,
+    RAFT_RECORDING_FURTHER_ATTEMPT
+};
+
 /* What a sentence is about: the first fact of its step. */
 struct raft_recording_sentence {
-    bool is_comment;    /* of a story; it has no fact */
-    bool has_client;    /* WRITE: it is that of a client */
-    bool has_error;     /* PROCESS: one has ended with an error */
-    bool has_bad_links; /* ASK: a fault of links is active that the sides do not show */
-    bool is_pre;        /* ASK, ANSWER: of a pre-vote, for which `term` is 0 */
+    bool is_comment; /* of a story; it has no fact */
+    bool has_client; /* WRITE: it is that of a client */
+    bool has_error;  /* PROCESS: one has ended with an error */
+    bool is_pre;     /* ASK, ANSWER: of a pre-vote, for which `term` is 0 */
     enum raft_fact_kind fact;
     raft_id peer;
     uint64_t nodes; /* of all its facts: bit id % 64 */
@@ -74,6 +81,7 @@ struct raft_recording_sentence {
     raft_term term;
     uint64_t failed_at; /* BROKEN: the time, or 0 */
     struct raft_scene_focus focus;
+    enum raft_recording_repetition repetition;
 };
 
 struct raft_recording_change {
@@ -146,7 +154,7 @@ struct raft_recording_info {
     struct raft_last committed; /* the last entry that it has ever known as committed */
     raft_term voted;            /* the last term in which a step has told its vote */
     raft_term won;              /* the last term that it was seen to win */
-    raft_id append_receiver;    /* a peer that got its append without an election; or 0 */
+    bool is_unelected;          /* its next role as a leader follows no election */
     raft_index deleted;         /* the first entry that it was last seen to delete */
     raft_index config_index;    /* the last entry that has changed its members */
     struct raft_config config;  /* its members; count 0 = not known */
@@ -205,6 +213,7 @@ struct raft_recording {
     struct raft_scene past; /* after changes[finished_end - 1] */
     struct raft_scene present;
     struct raft_reading reading; /* decides which role an event shows; steps decide when */
+    struct raft_elections elections;
     struct raft_recording_info infos[RAFT_NODES_MAX];
     struct raft_recording_facts facts; /* of the open step */
     uint64_t facts_begin;              /* time of the first one */
@@ -214,7 +223,13 @@ struct raft_recording {
     size_t flights_count;
     size_t flights_room;
     struct raft_recording_flight *flights;
-    uint64_t flights_last;   /* number of the newest flight */
+    uint64_t flights_last; /* number of the newest flight */
+    struct raft_recording_attempts {
+        uint64_t in_vain;    /* the nodes that have asked without a chance; bit id % 64 */
+        uint64_t tried[2];   /* those that have asked over bad links; [0 = votes, 1 = pre-votes] */
+        bool is_retrying;    /* the last request was among those */
+        bool is_repeating;   /* a second attempt has been told */
+    } attempts;              /* since the last change of the cluster */
     raft_term split;         /* a split vote was told for this term */
     struct raft_sides sides; /* of the network, after its last change */
     uint32_t sides_nodes;    /* nodes of the present scene when they were given their sides */
@@ -274,6 +289,14 @@ void raft_recording_restore(struct raft_recording *recording);
 /* Records that a node has started without its entries from `first` on. Skips a user's program. */
 void raft_recording_loss(struct raft_recording *recording, const struct raft_scene_node *node,
                          raft_index first);
+
+/* attempts.c */
+/* Decides whether the step that is being finished only repeats a campaign that cannot succeed. */
+enum raft_recording_repetition raft_recording_note_attempt(struct raft_recording *recording,
+                                                           uint64_t actors);
+/* Writes what a page says in place of the sentence of a second attempt. */
+void raft_recording_describe_attempt(const struct raft_scene *scene, raft_id id,
+                                     struct raft_describe *out);
 
 /* traces.c */
 void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event);

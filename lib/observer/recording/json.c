@@ -9,13 +9,15 @@
  *   snapshot n index term         timer n ms          send number from to term {text | from, terms}
  *   got | lost | held number      sides [[n, ..], ..] part text               fact kind n term
  *   say text why entry            late n true|false   unseen number
- *   members [voters] [learners]   frozen all [n, ..]
+ *   members [voters] [learners] quorum               frozen all [n, ..]      again [text why]
  *
  * A simulated program adds "prints": [[ms, "n1", line], ..], the newest lines of its stderr.
  * `fact` is what the next `say` is about. `pre` is true while a candidate asks for pre-votes.
  * The fact of wrong answers adds the ms of the last one; it may be before earlier events.
  * `sides` adds the number of the side with a majority of the voters, from 1; 0 = none has one.
- * The fact `ask` adds true if links have a fault that `sides` does not show.
+ * `send` adds true if the receiver is down or on another side.
+ * `again` says that its step repeats a campaign that cannot succeed. A page that folds such steps
+ * shows the one with a text, and merges those without.
  * "lacks_records": true says that older messages and changes of the logs were no longer kept.
  * An `unseen` message is overdue, but nothing shows that it is lost.
  * While a node is `late`, its log and its commit index may be ahead of what the events show.

@@ -11,8 +11,7 @@
 #include "base/assert.h"
 #include "faults/kinds.h"
 #include "raft/config.h"
-#include "recording/internal.h"
-#include "recording/moments.h"
+#include "recording/moment_list.h"
 
 enum { LOG_FIELDS = RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT };
 

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "narrator/repair.h"
 #include "narrator/write.h"
-#include "recording/moments.h"
+#include "recording/moment_list.h"
 #include "shm/event_text.h"
 
 bool raft_moment_is_finished(const struct raft_past_moment *moment)
@@ -66,19 +66,18 @@ static void describe_fault(const struct raft_past_moment *moment, struct raft_sp
 
 static void describe_election(const struct raft_past_moment *moment, struct raft_speech speech)
 {
-    const struct raft_election *election = &moment->election;
     const struct raft_moment_node *first = raft_moment_node(&moment->after, moment->subjects[0]);
     bool is_one = moment->subjects_count == 1;
     bool knows_votes = first != nullptr && (first->unknown & RAFT_KNOWN_VOTE) == 0;
 
-    if (election->won == 0 && election->term == 0 && knows_votes) {
+    if (moment->leader == 0 && moment->term == 0 && knows_votes) {
         raft_say(speech, "%s ask%s for pre-votes.", name_subjects(moment).text, is_one ? "s" : "");
-    } else if (election->won == 0) {
+    } else if (moment->leader == 0) {
         raft_say(speech, "%s campaign%s.", name_subjects(moment).text, is_one ? "s" : "");
-    } else if (election->term == 0) {
-        raft_say(speech, "n%u is elected.", election->leader);
+    } else if (moment->term == 0) {
+        raft_say(speech, "n%u is elected.", moment->leader);
     } else {
-        raft_say(speech, "n%u wins term %" PRIu64 ".", election->leader, election->term);
+        raft_say(speech, "n%u wins term %" PRIu64 ".", moment->leader, moment->term);
     }
 }
 

@@ -8,8 +8,8 @@
  * Its state is the scene of the recording after the last consequence, so it agrees with the HTML
  * pages.
  *
- * This is the only place that decides where an election begins and ends, and the only source of
- * the dashboard's replays.
+ * The moments are the only source of the dashboard's replays. Those of elections follow the
+ * contests of timeline/elections.h.
  *
  * Of writes that follow each other closely, only the first is a moment. Memory is bounded: a full
  * list forgets its oldest write or repair, or else its oldest moment.
@@ -95,12 +95,11 @@ struct raft_past_moment {
     enum raft_moment_act act;         /* FAULT */
     uint32_t others;                  /* FAULT: further events of the same command */
     char text[RAFT_SHM_TEXT];         /* of its event, if that says it all */
-    raft_id leader;                   /* WRITE, REPAIR, MEMBERS */
-    raft_term term;
+    raft_id leader;                   /* of an ELECTION the winner; 0 = nobody has won */
+    raft_term term;                   /* of an ELECTION the last one that it has begun, or 0 */
     raft_index index; /* WRITE: its entry; REPAIR: the last one that the followers need */
     bool is_wanted;   /* WRITE: see `wanted_from` */
     raft_id replier;  /* WRITE: for a caller that has got the reply; 0 = it is not known */
-    struct raft_election election;        /* ELECTION */
     struct raft_membership_change change; /* MEMBERS */
 
     struct raft_flows_reader records; /* WRITE, REPAIR, MEMBERS: from the rings of the nodes */
@@ -139,11 +138,6 @@ void raft_moments_free(struct raft_moments *moments); /* leaves it empty */
 /* Returns the position of the first moment with at least this number; `count` if there is none. */
 size_t raft_moments_find(const struct raft_moments *moments, uint64_t number);
 
-/* Returns the change of leader in which a term was contested, from its first candidate on. With
- * term 0, it is the election that goes on while no node leads, or else the last one that was won.
- */
-struct raft_election raft_moments_election(const struct raft_moments *moments, raft_term term);
-
 /* Returns nullptr if there was no such node. */
 const struct raft_moment_node *raft_moment_node(const struct raft_moment_state *state, raft_id id);
 
@@ -163,11 +157,13 @@ bool raft_moment_narrate(const struct raft_recording *recording,
                          const struct raft_past_moment *moment, const struct raft_view *view,
                          struct raft_script *script);
 
-/* -- for recording/table.c, which calls the first two before the recording gets the item --------
- */
+/* -- for recording/table.c --------------------------------------------------------------------- */
 
+/* Adds the event to the recording too. */
 void raft_moments_event(struct raft_moments *moments, struct raft_recording *recording,
                         const struct raft_shm_event *event);
+
+/* Call it before the recording gets the record. */
 void raft_moments_record(struct raft_moments *moments, struct raft_recording *recording,
                          const struct raft_shm_message *record);
 
@@ -176,20 +172,5 @@ void raft_moments_update(struct raft_moments *moments, struct raft_recording *re
 
 /* Events are missing after the last update. */
 void raft_moments_gap(struct raft_moments *moments);
-
-/* -- for moment*.c ------------------------------------------------------------------------------
- */
-
-/* Returns what is remembered about a node. If there is no room, it replaces another one. */
-struct raft_moments_node *raft_moments_track(struct raft_moments *moments, raft_id id);
-
-/* Replaces the nodes, members and links of a state by those of the recording. */
-void raft_moments_capture(struct raft_moments *moments, struct raft_recording *recording,
-                          struct raft_moment_state *state);
-
-/* Adds the steps of an election to a script that has its nodes. */
-bool raft_moment_narrate_election(const struct raft_recording *recording,
-                                  const struct raft_past_moment *moment,
-                                  struct raft_script *script);
 
 #endif

@@ -62,6 +62,7 @@ void raft_recording_free(struct raft_recording **recording)
         for (size_t i = 0; i < RAFT_RECORDING_PRINTS; i++) {
             free((*recording)->prints[i].text);
         }
+        raft_elections_free(&(*recording)->elections);
         free((*recording)->changes);
         free((*recording)->about);
         free((*recording)->flights);

@@ -172,6 +172,13 @@ uint64_t raft_scene_side(const struct raft_scene *scene, uint32_t place)
     return is_first_of_side ? side : 0;
 }
 
+bool raft_scene_is_blocked(const struct raft_scene *scene, raft_id from, raft_id to)
+{
+    const struct raft_scene_node *receiver = raft_scene_find(scene, to);
+    return receiver == nullptr || receiver->role == RAFT_SCENE_DOWN ||
+           receiver->side != raft_scene_find(scene, from)->side;
+}
+
 uint32_t raft_scene_voters(const struct raft_scene *scene)
 {
     uint32_t count = 0;

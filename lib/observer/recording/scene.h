@@ -127,6 +127,8 @@ raft_index raft_scene_common(const struct raft_terms *one, const struct raft_ter
 /* Returns the mask of the nodes on the same side of the network as this node. Returns 0 unless the
  * node is the first of its side, so a loop over all nodes gets each side once. */
 uint64_t raft_scene_side(const struct raft_scene *scene, uint32_t place);
+/* Is the receiver of a message down, or on another side than its sender? */
+bool raft_scene_is_blocked(const struct raft_scene *scene, raft_id from, raft_id to);
 uint32_t raft_scene_voters(const struct raft_scene *scene);
 uint32_t raft_scene_quorum(const struct raft_scene *scene);
 /* The node that leads the highest term and runs; nullptr = none. */

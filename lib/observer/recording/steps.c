@@ -262,6 +262,7 @@ static bool fits_open_step(const struct raft_recording *recording, const struct 
     uint64_t age = recording->now - recording->facts_begin;
     switch ((int)fact->kind) {
     case RAFT_FACT_START:
+    case RAFT_FACT_SPLIT:
         return true;
     case RAFT_FACT_PROCESS:
     case RAFT_FACT_DROP:
@@ -429,7 +430,6 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
         .begun = recording->facts_begin,
         .term = fact->is_pre ? 0 : fact->term,
         .focus = out.why.focus,
-        .has_bad_links = fact->kind == RAFT_FACT_ASK && recording->past.has_bad_links,
         .failed_at = fact->kind == RAFT_FACT_BROKEN ? fact->failed_at : 0,
         .has_client = fact->kind == RAFT_FACT_WRITE && fact->entry_type == 1 + RAFT_ENTRY_COMMAND};
 
@@ -438,6 +438,7 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
         subject.has_error |= fact->kind == RAFT_FACT_PROCESS && fact[i].text[0] != '\0';
     }
 
+    subject.repetition = raft_recording_note_attempt(recording, subject.nodes);
     place = add_timers(recording, place, time);
     const struct raft_recording_change sentence = {.time = time,
                                                    .kind = RAFT_RECORDING_SENTENCE,

@@ -63,8 +63,9 @@ static void add_event(struct raft_recording_table *table, const struct raft_shm_
     raft_recording_failures(table, (struct raft_recording_moment){event->time, event->real, event});
     if (table->moments != nullptr) {
         raft_moments_event(table->moments, table->recording, event);
+    } else {
+        raft_recording_event(table->recording, event, event->real);
     }
-    raft_recording_event(table->recording, event, event->real);
 }
 
 static void add_record(struct raft_recording_table *table, const struct raft_shm_message *record)

@@ -1,21 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
- * Records why nodes campaign, vote, win and step down.
+ * Turns the acts of elections (timeline/elections.h) and the other traces of a node into facts.
  *
- * A "trace" is an event in which a node reports such a reason (raft/effect.h). Most traces become a
- * "fact", one act of a node (fact.h). Facts that readers see in one sentence form a "step". The
- * "scene" is the state of all nodes, and a node's "info" is what else is remembered about it.
- *
- * Some traces precede their act: the reading keeps the trigger of a request for votes, and the
- * reason for a step down. It also decodes the answers of the voters.
+ * A "trace" is an event in which a node reports why it acts (raft/effect.h). A "fact" is one act of
+ * a node (fact.h), and facts that readers see in one sentence form a "step". The "scene" is the
+ * state of all nodes, and a node's "info" is what else is remembered about it.
  */
-#include <sys/param.h>
-
-#include "raft/config.h"
 #include "raft/effect.h"
 #include "recording/internal.h"
 #include "shm/event_fields.h"
-#include "view/reading_acts.h"
 
 #define REFUSAL(reason) (1 + RAFT_VOTE_REASON_##reason) /* for fact->refusal, where 0 = yes */
 
@@ -23,13 +16,12 @@
 
 /* Records that a candidate asks for votes or pre-votes, and forgets the answers to its last
  * request. */
-static void record_request(struct raft_recording *recording, const struct raft_shm_event *event,
-                           bool is_pre)
+static void record_request(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
     const struct raft_scene_node *node = raft_scene_find(&recording->present, event->node);
-    const struct raft_trigger trigger =
-        raft_reading_find(&recording->reading, node->id)->before.trigger;
+    const struct raft_trigger trigger = recording->elections.act.trigger;
+    bool is_pre = recording->elections.act.is_pre;
     const struct raft_fact fact = {
         .kind = RAFT_FACT_ASK,
         .is_pre = is_pre,
@@ -37,7 +29,7 @@ static void record_request(struct raft_recording *recording, const struct raft_s
         .follows_pre_vote = trigger.kind == RAFT_TRIGGER_UNSEEN && info->is_pre_voting,
         .node = node->id,
         .peer = trigger.leader != 0 ? trigger.leader : trigger.next,
-        .term = event->trace.term,
+        .term = recording->elections.act.term,
         .cause = trigger.kind,
         .earlier_candidate = trigger.kind == RAFT_TRIGGER_TIMEOUT ? info->earlier_candidate : 0,
         .silence_ms = trigger.silence_ms,
@@ -225,8 +217,7 @@ static bool repeats(const struct raft_fact *answer, const struct raft_fact *earl
  * recorded after all if an equal answer of another voter is, so that the sentence names both. */
 static void handle_answer(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    const struct raft_reading_answer read = raft_reading_answer_of(&recording->reading, event);
-    const struct raft_fact answer = make_answer(recording, &read);
+    const struct raft_fact answer = make_answer(recording, &recording->elections.act.answer);
     const struct raft_scene_node *voter = raft_scene_find(&recording->present, answer.node);
     struct raft_recording_info *info = raft_recording_info(recording, answer.node);
 
@@ -258,61 +249,44 @@ static void handle_answer(struct raft_recording *recording, const struct raft_sh
     raft_steps_mark_end(recording);
 }
 
-static uint32_t count_votes_for(const struct raft_scene *scene, raft_term term, raft_id id)
+/* Reports a split vote once in each term, if it is known who votes. */
+static void record_split(struct raft_recording *recording, raft_term term)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < scene->count; i++) {
-        const struct raft_scene_node *node = &scene->nodes[i];
-        if (node->votes && node->term == term && node->vote == id) {
-            count++;
-        }
-    }
-    return count;
-}
-
-static bool is_split(const struct raft_scene *scene, raft_term term)
-{
-    struct raft_reading_tally tally = {.quorum = raft_scene_quorum(scene)};
-
-    for (uint32_t i = 0; i < scene->count; i++) {
-        const struct raft_scene_node *node = &scene->nodes[i];
-        bool has_voted = node->term == term && node->vote != 0; /* A later term hides the vote. */
-        if (node->votes && has_voted) {
-            tally.given++;
-        } else if (node->votes) {
-            tally.open++;
-        }
-
-        if (has_voted && node->vote == node->id && node->role == RAFT_SCENE_CANDIDATE) {
-            tally.candidates++;
-        }
-
-        uint32_t votes = count_votes_for(scene, term, node->id);
-        tally.most = MAX(tally.most, votes);
-    }
-
-    return !scene->hides_majorities && raft_reading_is_split(&tally);
-}
-
-/* Records that an answer has reached the candidate. Reports a split vote once in each term. */
-static void count_vote(struct raft_recording *recording, const struct raft_shm_event *event)
-{
-    const struct raft_reading_answer answer = raft_reading_answer_of(&recording->reading, event);
-    raft_term term = raft_scene_find(&recording->present, answer.candidate)->term;
-    const struct raft_fact split = {.kind = RAFT_FACT_SPLIT, .term = term};
-
-    if (answer.is_pre) {
+    const struct raft_scene *scene = &recording->present;
+    if (term <= recording->split || scene->hides_majorities ||
+        raft_recording_voters_differ(recording, scene)) {
         return;
     }
 
-    if (recording->split < term && is_split(&recording->present, term) &&
-        !raft_recording_voters_differ(recording, &recording->present)) {
-        recording->split = term;
-        raft_steps_add(recording, &split);
+    raft_id voters[RAFT_NODES_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < scene->count; i++) {
+        if (scene->nodes[i].votes) {
+            voters[count++] = scene->nodes[i].id;
+        }
     }
 
-    if (answer.is_granted) {
-        raft_recording_set(recording, RAFT_RECORDING_VOTES, answer.candidate, answer.voter);
+    const struct raft_term_votes votes =
+        raft_elections_count(&recording->elections, term, voters, count);
+    for (uint32_t i = 0; votes.is_split && i < votes.count; i++) {
+        recording->split = term;
+        raft_steps_add(recording, &(struct raft_fact){.kind = RAFT_FACT_SPLIT,
+                                                      .peer = votes.list[i].candidate,
+                                                      .term = term,
+                                                      .votes = votes.list[i].votes});
+    }
+}
+
+/* Records that an answer has reached the candidate. */
+static void record_count(struct raft_recording *recording, const struct raft_reading_answer *answer)
+{
+    if (answer->is_pre) {
+        return;
+    }
+
+    record_split(recording, raft_scene_find(&recording->present, answer->candidate)->term);
+    if (answer->is_granted) {
+        raft_recording_set(recording, RAFT_RECORDING_VOTES, answer->candidate, answer->voter);
         raft_steps_mark_end(recording);
     }
 }
@@ -322,8 +296,8 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
     const struct raft_fact fact = {.kind = RAFT_FACT_WON,
                                    .node = event->node,
                                    .term = raft_scene_find(&recording->present, event->node)->term,
-                                   .votes = event->trace.votes,
-                                   .voters = event->trace.voters};
+                                   .votes = recording->elections.act.votes,
+                                   .voters = recording->elections.act.voters};
     raft_steps_add(recording, &fact);
     raft_recording_info(recording, event->node)->won = fact.term;
     raft_recording_show_act(recording, event);
@@ -342,43 +316,52 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
     raft_steps_mark_end(recording);
 }
 
-/* -- traces -------------------------------------------------------------------------------------*/
-
-/* A trace WON has a peer only if no election was seen: the node that got the new leader's first
- * append. The event ROLE then records the win. */
-void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event)
+static void record_act(struct raft_recording *recording, const struct raft_shm_event *event)
 {
-    raft_id peer = (raft_id)event->trace.peer;
+    const struct raft_election_act *act = &recording->elections.act;
     struct raft_recording_info *info = raft_recording_info(recording, event->node);
-    const struct raft_fact misfit = {
-        .kind = RAFT_FACT_MISFIT, .node = event->node, .peer = peer, .first = event->trace.index};
 
-    info->has_traces = true;
-
-    switch (event->trace.code) {
-    case RAFT_TRACE_TIMEOUT:
-    case RAFT_TRACE_EARLY_ELECTION:
+    switch (act->kind) {
+    case RAFT_ACT_TIMEOUT:
         info->input = recording->count; /* The timeout counts as its last input. */
         info->earlier_candidate = 0;
         break;
-    case RAFT_TRACE_PRE_VOTE_STARTED:
-    case RAFT_TRACE_ELECTION_STARTED:
-        record_request(recording, event, event->trace.code == RAFT_TRACE_PRE_VOTE_STARTED);
+    case RAFT_ACT_REQUEST:
+        record_request(recording, event);
         break;
-    case RAFT_TRACE_VOTE_GRANTED:
-    case RAFT_TRACE_VOTE_REFUSED:
+    case RAFT_ACT_ANSWER:
         handle_answer(recording, event);
         break;
-    case RAFT_TRACE_VOTE_RECEIVED:
-    case RAFT_TRACE_VOTE_DENIED:
-        count_vote(recording, event);
+    case RAFT_ACT_COUNT:
+        record_count(recording, &act->answer);
         break;
-    case RAFT_TRACE_WON:
-        info->append_receiver = peer;
-        if (peer == 0) {
+    case RAFT_ACT_WIN:
+        info->is_unelected = act->is_unelected; /* Then the event of its role makes the step. */
+        if (!act->is_unelected) {
             record_win(recording, event);
         }
         break;
+    case RAFT_ACT_NONE:
+    case RAFT_ACT_CANDIDATE:
+    case RAFT_ACT_LEADER:
+        break;
+    }
+}
+
+/* -- traces -------------------------------------------------------------------------------------*/
+
+void raft_recording_trace(struct raft_recording *recording, const struct raft_shm_event *event)
+{
+    struct raft_recording_info *info = raft_recording_info(recording, event->node);
+    const struct raft_fact misfit = {.kind = RAFT_FACT_MISFIT,
+                                     .node = event->node,
+                                     .peer = (raft_id)event->trace.peer,
+                                     .first = event->trace.index};
+
+    info->has_traces = true;
+    record_act(recording, event);
+
+    switch (event->trace.code) {
     case RAFT_TRACE_TERM_SEEN:
         raft_recording_set_term(recording, event->node, event->trace.term);
         break;

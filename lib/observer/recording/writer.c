@@ -171,6 +171,10 @@ static void write_send(const struct raft_recording_writer *writer,
             raft_json_add_count(terms, nullptr, raft_terms_at(&sender->log, first_entry + i));
         }
     }
+
+    if (raft_scene_is_blocked(writer->scene, change->node, change->send.to)) {
+        raft_json_add_bool(event, nullptr, true);
+    }
 }
 
 static void write_message_fate(const struct raft_recording_writer *writer,
@@ -225,6 +229,7 @@ void raft_recording_write_members(const struct raft_recording_writer *writer, ui
             raft_json_add_count(scene->nodes[i].votes ? voters : learners, nullptr, i + 1);
         }
     }
+    raft_json_add_count(event, nullptr, raft_scene_quorum(scene));
 }
 
 /* Writes whether all nodes are frozen, and the list of the frozen ones. */
@@ -269,8 +274,24 @@ static void write_fact(const struct raft_recording_writer *writer,
     if (say->failed_at != 0) {
         raft_json_add_number(event, nullptr,
                              (double)(int64_t)(say->failed_at - writer->begin) / 1e6);
-    } else if (say->has_error || say->has_client || say->has_bad_links) {
+    } else if (say->has_error || say->has_client) {
         raft_json_add_bool(event, nullptr, true);
+    }
+}
+
+static void write_repetition(const struct raft_recording_writer *writer,
+                             const struct raft_recording_change *change)
+{
+    if (change->sentence.repetition == RAFT_RECORDING_NEWS) {
+        return;
+    }
+
+    struct raft_json *event = add_event(writer, change->time, "again");
+    if (change->sentence.repetition == RAFT_RECORDING_SECOND_ATTEMPT) {
+        struct raft_describe out = {};
+        raft_recording_describe_attempt(writer->scene, change->node, &out);
+        raft_json_add_string(event, nullptr, out.text);
+        raft_json_add_string(event, nullptr, out.why.text);
     }
 }
 
@@ -370,6 +391,7 @@ void raft_recording_write_change(struct raft_recording_writer *writer,
         raft_recording_write_part(writer, change->time, change->text, false);
         break;
     case RAFT_RECORDING_SENTENCE:
+        write_repetition(writer, change);
         write_fact(writer, change);
         write_sentence(writer, change);
         break;

@@ -5,7 +5,7 @@
 #include "timeline/election_flows.h"
 
 struct flow_selection {
-    const struct raft_election *election;
+    const struct raft_contest *election;
     const struct raft_flows_source *source;
     bool lacks_first_appends; /* the oldest appends that are left may be later ones */
     bool is_over;             /* the winner has begun another campaign */
@@ -15,7 +15,7 @@ struct flow_selection {
 /* Notes a message from after the win. Returns whether it still belongs to the election. */
 static bool take_aftermath(struct flow_selection *selection, const struct raft_message *message)
 {
-    const struct raft_election *election = selection->election;
+    const struct raft_contest *election = selection->election;
     bool is_from_winner = message->from == election->leader;
     selection->is_over |= is_from_winner && message->type == RAFT_MESSAGE_VOTE;
     if (selection->is_over) {
@@ -38,7 +38,7 @@ static bool take_aftermath(struct flow_selection *selection, const struct raft_m
 static void select_flow(void *context, const struct raft_message_flow *flow)
 {
     struct flow_selection *selection = context;
-    const struct raft_election *election = selection->election;
+    const struct raft_contest *election = selection->election;
     if (flow->sent + RAFT_ELECTION_SAME_STEP_NS < election->begin) {
         return;
     }
@@ -63,7 +63,7 @@ static bool is_overwritten(const struct raft_shm *shm, raft_id id, uint64_t time
     return is_found;
 }
 
-void raft_election_flows_read(const struct raft_election *election,
+void raft_election_flows_read(const struct raft_contest *election,
                               const struct raft_flows_source *source)
 {
     if (election->begin == 0) {
@@ -80,7 +80,7 @@ void raft_election_flows_read(const struct raft_election *election,
     raft_flows_free(&flows);
 }
 
-bool raft_election_flows_are_overwritten(const struct raft_election *election,
+bool raft_election_flows_are_overwritten(const struct raft_contest *election,
                                          const struct raft_shm *shm)
 {
     return election->begin != 0 && is_overwritten(shm, 0, election->begin);

@@ -7,27 +7,19 @@
 #ifndef RAFT_TIMELINE_ELECTION_FLOWS_H
 #define RAFT_TIMELINE_ELECTION_FLOWS_H
 
+#include "timeline/elections.h"
 #include "timeline/flows.h"
 
 /* A node records a message and the events of the same step within this time, in either order. */
 #define RAFT_ELECTION_SAME_STEP_NS UINT64_C(2000000)
 
-/* Its times are the `real` of events, like those of the recorded messages. */
-struct raft_election {
-    uint64_t begin; /* of its first candidate; 0 = there is no election */
-    uint64_t won;   /* 0 = nobody has won so far */
-    raft_id leader;
-    raft_term first_term; /* the first and the last term that were begun; 0 = none was seen */
-    raft_term term;
-};
-
 /* Passes the messages to the source's handler, in the order of sending. */
-void raft_election_flows_read(const struct raft_election *election,
+void raft_election_flows_read(const struct raft_contest *election,
                               const struct raft_flows_source *source);
 
 /* Whether newer records may have overwritten some of the messages. A result of false holds for an
  * earlier read, but not for a later one. */
-bool raft_election_flows_are_overwritten(const struct raft_election *election,
+bool raft_election_flows_are_overwritten(const struct raft_contest *election,
                                          const struct raft_shm *shm);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Builds the list of candidacies (elections.h) from the events of a run. Each take_*() function
- * handles one kind of event. raftctl's own nodes and users' programs report their acts as "traces".
- * Of a server that is only probed, just the role and the term are seen.
+ * Derives the candidacies and contests (elections.h) from the events of a run. Each take_*()
+ * function handles one kind of event. raftctl's own nodes and users' programs report their acts as
+ * "traces". Of a server that is only probed, just the role and the term are seen.
  *
  * 1. The reading notes a timeout, a command or a transfer as the node's "trigger".
  * 2. Its request for votes or pre-votes begins a candidacy with that trigger.
@@ -21,7 +21,6 @@
 #include "raft/config.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
-#include "view/reading_acts.h"
 
 void raft_elections_free(struct raft_elections *elections)
 {
@@ -76,21 +75,27 @@ static void fill_attendance(const struct raft_reading *reading, raft_id id,
     }
 }
 
-/* Ends or pauses the last candidacy of a node, or its time as a leader. With RAFT_ENDING_NONE, a
- * paused one goes on. */
+/* Ends or pauses a candidacy, or its time as a leader. With RAFT_ENDING_NONE, a paused one goes on.
+ */
+static void end_candidacy(const struct raft_elections *elections, struct raft_candidacy *candidacy,
+                          uint64_t time, const struct raft_ending *ending)
+{
+    if (candidacy == nullptr || !is_open(&candidacy->ending)) {
+        return;
+    }
+
+    uint64_t *end_time = candidacy->is_elected ? &candidacy->until : &candidacy->end;
+    *end_time = ending->kind != RAFT_ENDING_NONE ? time : 0;
+    candidacy->ending = *ending;
+    if (!candidacy->is_elected) {
+        candidacy->end_seq = elections->seq;
+    }
+}
+
 static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t time,
                          const struct raft_ending *ending)
 {
-    struct raft_candidacy *last = find_last(elections, id);
-    if (last != nullptr && is_open(&last->ending)) {
-        uint64_t *end_time = last->is_elected ? &last->until : &last->end;
-        *end_time = ending->kind != RAFT_ENDING_NONE ? time : 0;
-        last->ending = *ending;
-        if (!last->is_elected) {
-            last->end_seq = elections->seq;
-        }
-    }
-
+    end_candidacy(elections, find_last(elections, id), time, ending);
     if (elections->leader.id == id && is_open(&elections->leader.ending)) {
         /* Once the leader is gone, the next timeout is the first without a leader. */
         elections->has_timeout &= ending->kind == RAFT_ENDING_NONE;
@@ -202,10 +207,9 @@ static struct raft_elections_node *find_or_add_node(struct raft_elections *elect
 }
 
 /* The timer that would have fired next matters only for the first timeout without a leader. */
-static struct raft_trigger find_trigger(struct raft_elections *elections,
-                                        const struct raft_reading *reading, raft_id id)
+static struct raft_trigger find_trigger(struct raft_elections *elections, raft_id id)
 {
-    struct raft_trigger trigger = raft_reading_find(reading, id)->before.trigger;
+    struct raft_trigger trigger = elections->act.trigger;
     if (trigger.kind != RAFT_TRIGGER_TIMEOUT || !find_or_add_node(elections, id)->was_first) {
         trigger.next = 0;
     }
@@ -215,10 +219,9 @@ static struct raft_trigger find_trigger(struct raft_elections *elections,
 /* Returns the candidacy for a request for votes or pre-votes. It continues the node's last one if
  * that has the same term and was not won. Otherwise it ends the last one and adds a new one. */
 static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
-                                              const struct raft_reading *reading,
                                               const struct raft_shm_event *event, uint64_t time)
 {
-    const struct raft_trigger trigger = find_trigger(elections, reading, event->node);
+    const struct raft_trigger trigger = find_trigger(elections, event->node);
     struct raft_candidacy *candidacy = find_last(elections, event->node);
     bool is_same =
         candidacy != nullptr && candidacy->term == event->trace.term && !candidacy->is_elected;
@@ -322,10 +325,9 @@ static struct raft_answered keep_answer(const struct raft_reading_answer *answer
 }
 
 /* Handles a candidate's report that an answer has reached it. */
-static void take_arrived_answer(struct raft_candidacy *own, const struct raft_reading *reading,
+static void take_arrived_answer(struct raft_candidacy *own, struct raft_reading_answer read,
                                 const struct raft_shm_event *event)
 {
-    const struct raft_reading_answer read = raft_reading_answer_of(reading, event);
     const struct raft_answered answer = keep_answer(&read);
 
     /* A refusal with a lower term answers an older request, and is ignored. But a program may
@@ -397,9 +399,8 @@ static void note_full_disk(struct raft_elections *elections, const struct raft_r
 
 /* Handles a voter's report that it has granted or refused its vote. */
 static void take_given_answer(struct raft_elections *elections, const struct raft_reading *reading,
-                              const struct raft_shm_event *event)
+                              struct raft_reading_answer read)
 {
-    const struct raft_reading_answer read = raft_reading_answer_of(reading, event);
     const struct raft_answered answer = keep_answer(&read);
 
     if (!read.has_reason) {
@@ -424,12 +425,18 @@ static void take_request(struct raft_elections *elections, const struct raft_rea
                          const struct raft_shm_event *event, uint64_t time)
 {
     bool is_pre = event->trace.code == RAFT_TRACE_PRE_VOTE_STARTED;
-    struct raft_candidacy *own = begin_candidacy(elections, reading, event, time);
+    elections->act = (struct raft_election_act){
+        .kind = RAFT_ACT_REQUEST,
+        .term = event->trace.term,
+        .is_pre = is_pre,
+        .trigger = raft_reading_find(reading, event->node)->before.trigger};
+
+    struct raft_candidacy *own = begin_candidacy(elections, event, time);
     const struct raft_answered self = {
         .voter = own->id, .is_pre = is_pre, .has_arrived = true, .answer = RAFT_ANSWER_COUNTED};
 
     if (is_pre) {
-        own->tries++;
+        elections->act.is_repeated = own->tries++ > 0;
         own->answers_count = 0; /* Each pre-vote round starts empty. */
     }
 
@@ -457,8 +464,14 @@ static struct raft_candidacy *find_present(struct raft_elections *elections,
 static void take_win(struct raft_elections *elections, const struct raft_reading *reading,
                      struct raft_candidacy *own, const struct raft_shm_event *event, uint64_t time)
 {
-    uint64_t votes = event->trace.votes;
+    uint32_t votes = (uint32_t)event->trace.votes;
     uint32_t voters = (uint32_t)event->trace.voters;
+
+    /* A win names a peer only if a program acts as leader without an election that was seen. */
+    elections->act = (struct raft_election_act){.kind = RAFT_ACT_WIN,
+                                                .is_unelected = event->trace.peer != 0,
+                                                .votes = votes,
+                                                .voters = voters};
 
     if (!elections->has_changed) {
         elections->voters = voters;
@@ -475,8 +488,7 @@ static void take_win(struct raft_elections *elections, const struct raft_reading
         own->voters = raft_config_is_joint(&members) ? 0 : voters;
     }
 
-    /* A win names a peer only if a program acts as leader without an election that was seen. */
-    if (event->trace.peer != 0) {
+    if (elections->act.is_unelected) {
         end_or_pause(elections, event->node, time,
                      &(struct raft_ending){.kind = RAFT_ENDING_UNELECTED});
     } else if (own != nullptr) {
@@ -496,9 +508,20 @@ static void take_step_down(struct raft_elections *elections, const struct raft_r
     end_or_pause(elections, id, time, &ending);
 }
 
+static void note_answer(struct raft_elections *elections, enum raft_act_kind kind,
+                        struct raft_reading_answer answer)
+{
+    const struct raft_candidacy *asked = find_last(elections, answer.candidate);
+    elections->act = (struct raft_election_act){.kind = kind,
+                                                .is_repeated = answer.is_pre && asked != nullptr &&
+                                                               asked->tries > 1,
+                                                .answer = answer};
+}
+
 static void take_trace(struct raft_elections *elections, const struct raft_reading *reading,
                        const struct raft_shm_event *event, uint64_t time)
 {
+    struct raft_election_act *act = &elections->act;
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
     /* A refusal may have raised the term already. find_present() would then miss the candidacy. */
     struct raft_candidacy *own = event->trace.code == RAFT_TRACE_VOTE_DENIED
@@ -508,6 +531,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_readi
     switch (event->trace.code) {
     case RAFT_TRACE_TIMEOUT:
     case RAFT_TRACE_EARLY_ELECTION:
+        act->kind = RAFT_ACT_TIMEOUT;
         node->was_first = !elections->has_timeout;
         elections->has_timeout = true;
         break;
@@ -517,12 +541,14 @@ static void take_trace(struct raft_elections *elections, const struct raft_readi
         break;
     case RAFT_TRACE_VOTE_GRANTED:
     case RAFT_TRACE_VOTE_REFUSED:
-        take_given_answer(elections, reading, event);
+        note_answer(elections, RAFT_ACT_ANSWER, raft_reading_answer_of(reading, event));
+        take_given_answer(elections, reading, act->answer);
         break;
     case RAFT_TRACE_VOTE_RECEIVED:
     case RAFT_TRACE_VOTE_DENIED:
+        note_answer(elections, RAFT_ACT_COUNT, raft_reading_answer_of(reading, event));
         if (own != nullptr && !own->is_elected) { /* A program may count on after its win. */
-            take_arrived_answer(own, reading, event);
+            take_arrived_answer(own, act->answer, event);
         }
         break;
     case RAFT_TRACE_CONFIG_ADOPTED:
@@ -545,6 +571,86 @@ static void take_trace(struct raft_elections *elections, const struct raft_readi
     }
 }
 
+/* -- contests -----------------------------------------------------------------------------------*/
+
+/* A paused leader counts, and so does one whose end is the last event. */
+static bool has_leader(const struct raft_reading *reading)
+{
+    bool is_found = false;
+    for (const struct raft_reading_node *node = reading->nodes;
+         node < reading->nodes + reading->nodes_count; node++) {
+        is_found |= node->before.role == RAFT_READING_LEADER;
+    }
+    return is_found;
+}
+
+static void join_contest(struct raft_contest *contest, const struct raft_election_act *act,
+                         const struct raft_shm_event *event)
+{
+    if (contest->begin == 0 || contest->won != 0) {
+        *contest = (struct raft_contest){.begin = event->real};
+    }
+
+    contest->candidates |= UINT64_C(1) << event->node % 64;
+    contest->term = MAX(contest->term, act->term);
+    if (contest->first_term == 0) {
+        contest->first_term = act->term;
+    }
+
+    if (act->kind == RAFT_ACT_LEADER) {
+        contest->won = event->real;
+        contest->leader = event->node;
+    }
+}
+
+static void follow_contest(struct raft_elections *elections, const struct raft_reading *reading,
+                           const struct raft_shm_event *event)
+{
+    struct raft_contest *contest = &elections->contest;
+    if (raft_elections_is_campaign(&elections->act)) {
+        join_contest(contest, &elections->act, event);
+        return;
+    }
+
+    if (event->type == RAFT_SHM_EVENT_ROLE) {
+        contest->candidates &= ~(UINT64_C(1) << event->node % 64);
+    }
+
+    /* A node that is cut off may campaign for ever. While the leader stays, that must not count as
+     * the beginning of the contest that a later fault or transfer causes. */
+    bool is_new_cause =
+        event->type == RAFT_SHM_EVENT_FAULT || event->type == RAFT_SHM_EVENT_PROCESS ||
+        (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TRANSFER_STARTED);
+    if (contest->won == 0 && (is_new_cause || contest->candidates == 0) && has_leader(reading)) {
+        *contest = (struct raft_contest){};
+    }
+}
+
+void raft_elections_select(const struct raft_elections *elections,
+                           const struct raft_reading *reading, raft_term term,
+                           struct raft_contest *found)
+{
+    const struct raft_contest *contest = &elections->contest;
+    bool is_wanted = contest->won != 0 || (term == 0 ? !has_leader(reading) : found->won == 0);
+    bool has_term = term == 0 || (contest->first_term <= term && term <= contest->term);
+    if (contest->begin != 0 && is_wanted && has_term) {
+        *found = *contest;
+    }
+}
+
+/* -- the run ------------------------------------------------------------------------------------*/
+
+static struct raft_election_act find_act_of_role(const struct raft_shm_event *event)
+{
+    if (event->type != RAFT_SHM_EVENT_ROLE || event->role.to == RAFT_ROLE_FOLLOWER) {
+        return (struct raft_election_act){.kind = RAFT_ACT_NONE};
+    }
+    if (event->role.to == RAFT_ROLE_LEADER) {
+        return (struct raft_election_act){.kind = RAFT_ACT_LEADER, .term = event->role.term};
+    }
+    return (struct raft_election_act){.kind = RAFT_ACT_CANDIDATE};
+}
+
 void raft_elections_event(struct raft_elections *elections, const struct raft_reading *reading,
                           const struct raft_shm_event *event, uint64_t time)
 {
@@ -556,6 +662,7 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_re
         elections->restored = event->seq;
         elections->count = 0;
         elections->leader = (struct raft_elected){};
+        elections->contest = (struct raft_contest){};
         elections->has_timeout = false;
         elections->has_changed |= !reading->is_inferred; /* One of our nodes begins alone. */
     }
@@ -574,6 +681,7 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_re
     node->is_full &= event->type != RAFT_SHM_EVENT_PROCESS;
 
     elections->seq = event->seq;
+    elections->act = find_act_of_role(event);
 
     if (read != nullptr && read->state.process != read->before.process) {
         take_process(elections, read, event, time);
@@ -585,4 +693,16 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_re
                (event->type == RAFT_SHM_EVENT_ROLE || read->state.role != read->before.role)) {
         take_role(elections, read, time);
     }
+    follow_contest(elections, reading, event);
+}
+
+void raft_elections_gap(struct raft_elections *elections, uint64_t time)
+{
+    for (size_t i = 0; i < elections->count; i++) {
+        end_candidacy(elections, &elections->list[i], time,
+                      &(struct raft_ending){.kind = RAFT_ENDING_UNKNOWN});
+    }
+
+    elections->leader = (struct raft_elected){};
+    elections->contest = (struct raft_contest){};
 }

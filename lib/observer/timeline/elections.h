@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: MIT
  *
  * The elections of a cluster, made from its events: who wanted to lead, how each node voted, and
- * how it ended. narrator/reasons.h puts it into words. A server that is only probed has no
- * candidacies.
+ * how it ended. This is the only place that derives elections. The dashboard, `timeline` and the
+ * reports read its candidacies, `trace --election` its contests, and the recording with its moments
+ * the act of each event. narrator/elections.c puts them into words.
+ *
+ * A contest is all that happens from a first candidate to a win, which may take several terms. A
+ * server that is only probed has contests, but no candidacies.
  *
  * A candidacy is one node in one term. It begins when no leader is heard or a leader hands over.
  * Usually the node first asks whether the others would vote for it (pre-vote, Raft thesis 9.6); its
@@ -13,7 +17,7 @@
 #define RAFT_TIMELINE_ELECTIONS_H
 
 #include "shm/refusals.h"
-#include "view/reading.h"
+#include "view/reading_acts.h"
 
 enum raft_answer {
     RAFT_ANSWER_NONE,
@@ -105,7 +109,49 @@ struct raft_candidacy {
     struct raft_attendance attendance; /* when it last asked */
 };
 
+/* Its times are the `real` of events, like those of the recorded messages. */
+struct raft_contest {
+    uint64_t begin; /* of its first candidate; 0 = there is no contest */
+    uint64_t won;   /* 0 = nobody has won so far */
+    raft_id leader;
+    raft_term first_term; /* the first and the last term that were begun; 0 = none was seen */
+    raft_term term;
+    uint64_t candidates; /* that have not given up; bit id % 64 */
+};
+
+/* What the node of one event has done in an election. */
+struct raft_election_act {
+    enum raft_act_kind {
+        RAFT_ACT_NONE,
+        RAFT_ACT_TIMEOUT,
+        RAFT_ACT_CANDIDATE, /* it shows this role */
+        RAFT_ACT_REQUEST,   /* for votes or pre-votes */
+        RAFT_ACT_ANSWER,    /* as a voter */
+        RAFT_ACT_COUNT,     /* an answer has reached it */
+        RAFT_ACT_WIN,
+        RAFT_ACT_LEADER /* it shows this role, after a win or without one */
+    } kind;
+    raft_term term;                    /* REQUEST, LEADER */
+    bool is_pre;                       /* REQUEST */
+    bool is_repeated;                  /* the candidate has asked for these pre-votes before */
+    struct raft_trigger trigger;       /* REQUEST */
+    struct raft_reading_answer answer; /* ANSWER, COUNT */
+    bool is_unelected; /* WIN: a program acts as a leader, but no election was seen */
+    uint32_t votes;    /* WIN: 0 = they could not be read */
+    uint32_t voters;   /* WIN */
+};
+
+/* Does the act begin a contest, or continue one? A node that is cut off repeats its pre-vote during
+ * all other events, so that request does not count. */
+static inline bool raft_elections_is_campaign(const struct raft_election_act *act)
+{
+    return act->kind == RAFT_ACT_CANDIDATE || (act->kind == RAFT_ACT_REQUEST && !act->is_pre) ||
+           act->kind == RAFT_ACT_WIN || act->kind == RAFT_ACT_LEADER;
+}
+
 struct raft_elections {
+    struct raft_election_act act; /* of the last event */
+    struct raft_contest contest;  /* the newest one, unless it has failed against a leader */
     size_t all_count;
     size_t room;
     struct raft_candidacy *all; /* owned; by their beginning */
@@ -152,10 +198,32 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_re
 void raft_elections_gap(struct raft_elections *elections, uint64_t time);
 void raft_elections_free(struct raft_elections *elections); /* leaves it all 0 */
 
+/* Call it after each event to find the contest in which a term was begun. Term 0 finds the one that
+ * goes on while no node leads, or else the last one that was won. */
+void raft_elections_select(const struct raft_elections *elections,
+                           const struct raft_reading *reading, raft_term term,
+                           struct raft_contest *found);
+
 /* Returns a copy that borrows the candidacies, and lists those from the restore with this seq (0 =
  * from the beginning) to the next one. */
 struct raft_elections raft_elections_since(const struct raft_elections *elections,
                                            uint64_t restored);
+
+/* Returns for whom a node has voted in a term; 0 = no vote was seen. */
+raft_id raft_elections_chosen(const struct raft_elections *elections, raft_term term,
+                              raft_id voter);
+
+/* The votes that were given in a term so far, also those that have not arrived. */
+struct raft_term_votes {
+    bool is_split; /* no candidate can win any more */
+    uint32_t count;
+    struct raft_candidate_votes {
+        raft_id candidate;
+        uint32_t votes;
+    } list[RAFT_NODES_MAX];
+};
+struct raft_term_votes raft_elections_count(const struct raft_elections *elections, raft_term term,
+                                            const raft_id voters[], uint32_t voters_count);
 
 /* Returns why a candidacy or the time of a leader ended: "killed by signal 9"; "" = it did not. */
 const char *raft_ending_text(const struct raft_ending *ending);

@@ -89,6 +89,51 @@ static uint32_t list_term(const struct raft_elections *elections, raft_term term
     return count;
 }
 
+raft_id raft_elections_chosen(const struct raft_elections *elections, raft_term term, raft_id voter)
+{
+    for (size_t i = elections->count; i > 0; i--) {
+        const struct raft_candidacy *candidacy = &elections->list[i - 1];
+        const struct raft_answered *answer =
+            candidacy->term == term ? raft_elections_answer(candidacy, voter, false) : nullptr;
+        if (answer != nullptr &&
+            (answer->answer == RAFT_ANSWER_GRANTED || answer->answer == RAFT_ANSWER_COUNTED)) {
+            return candidacy->id;
+        }
+    }
+    return 0;
+}
+
+struct raft_term_votes raft_elections_count(const struct raft_elections *elections, raft_term term,
+                                            const raft_id voters[], uint32_t voters_count)
+{
+    struct raft_term_votes result = {};
+    struct raft_reading_tally tally = {.quorum = voters_count / 2 + 1};
+    const struct raft_candidacy *list[RAFT_NODES_MAX];
+    uint32_t count = list_term(elections, term, list);
+
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t votes = 0;
+        for (uint32_t k = 0; k < voters_count; k++) {
+            if (raft_elections_chosen(elections, term, voters[k]) == list[i]->id) {
+                votes++;
+            }
+        }
+
+        if (votes > 0) {
+            result.list[result.count++] = (struct raft_candidate_votes){list[i]->id, votes};
+        }
+        if (list[i]->has_requested_votes && list[i]->end == 0) {
+            tally.candidates++;
+        }
+        tally.given += votes;
+        tally.most = MAX(tally.most, votes);
+    }
+
+    tally.open = voters_count - MIN(tally.given, voters_count);
+    result.is_split = raft_reading_is_split(&tally);
+    return result;
+}
+
 /* Compares only the last attempt of each, because a node that is cut off tries for a long time. */
 static bool overlap(const struct raft_candidacy *one, const struct raft_candidacy *other)
 {

@@ -212,7 +212,8 @@
     const answers = (ms) => readRecording(run(told(1, "start"), told(10, "busy"), told(20, "process"), told(20, "broken", ms)));
     check("wrong answers stand where they came", [5, 15, 25].map((ms) => `${answers(ms).failure} ${answers(ms).steps[answers(ms).failure].ms}`).join(), "2 10,2 15,3 25");
     check("a later picture says so", answers(5).steps[2].why, "Why. The last of these responses arrived 5 ms before this picture.");
-    const rounds = [2, 3, 4, 5].flatMap((term) => [[term, "node", 1, "candidate", term, 1], ...told(term, "ask")]);
+    const rounds = [2, 3, 4, 5].flatMap((term) => [[term, "node", 1, "candidate", term, 1],
+      ...term > 2 ? [[term, "again", ...term === 3 ? ["n1 times out again.", "Why."] : []]] : [], ...told(term, "ask")]);
     const folded = foldFilm(run([[0, "sides", [[1], [2, 3]]]], told(0, "network"), rounds, told(9, "network")));
     check("repeated timeouts are one step", folded.steps.map((one) => `${one.say} ${one.roles[0].term}`).join(), "network 0,ask 2,n1 times out again. 3,network 5");
     check("the last of them is shown", foldFilm(run([[0, "sides", [[1], [2, 3]]]], told(0, "network"), rounds)).steps.map((one) => one.roles[0].term).join(), "0,2,3,5");

@@ -145,7 +145,7 @@ draw() {
   screen_keys f
   screen_until 'you +put .*: ok'
   screen_keys T
-  screen_until 'Events is enlarged'
+  screen_until 'This pane is enlarged'
   screen_show
   screen_show | sed -n '/ thawed/,/you  *put .*: ok/p' | grep -e '-> leader in term'
 }

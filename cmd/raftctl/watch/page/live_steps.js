@@ -1,35 +1,10 @@
 /* -- repeated timeouts as one step, for the live page and the report -----------------------------------------------
 
-   A node without a majority times out several times a second, for as long as the fault lasts. Its first round is told
-   in full, the second one is one step, and later rounds only change the picture: that of the next step, or
-   until there is one, that of the newest step. The sides do not show whom a node reaches over bad links, so
-   there a round is in vain if the node has asked the same before, and no election was won since. */
-/* global change, changing, newWorld, quorumOf, readRecording */
+   The recording marks the steps of a campaign that cannot succeed with the event "again". The first of them brings its own
+   sentence. The others only change the picture: that of the next step, or until there is one, that of the newest step. */
+/* global change, changing, newWorld, readRecording */
 
-function newSteps(head) {
-  return { head, list: [], open: [], merged: new Map(), world: newWorld(head.nodes), asked: new Set(), isRepeating: false,
-    tried: new Set(), isRetrying: false };
-}
-
-// The running voters that node n reaches, itself included.
-function countReached(world, n) {
-  const reaches = (node, i) => node.side === world.nodes[n - 1].side && !["down", "paused"].includes(node.role) && (world.voters?.includes(i + 1) ?? true);
-  return world.nodes.filter(reaches).length;
-}
-
-function tellAgain(steps) {
-  steps.asked.clear();
-  steps.tried.clear();
-  steps.isRepeating = steps.isRetrying = false;
-}
-
-/** Notes the requests for votes of one step. The term of a pre-vote is 0, and the vote that follows it is no repetition.
-    @param {{tried: Set<string>, isRetrying: boolean}} steps @param {number[]} askers @param {number} term @param {boolean} hasBadLinks @returns {void} */
-function noteRequests(steps, askers, term, hasBadLinks) {
-  const requests = askers.map((n) => `${n} ${term > 0}`);
-  steps.isRetrying = hasBadLinks && requests.every((one) => steps.tried.has(one));
-  if (hasBadLinks) requests.forEach((one) => steps.tried.add(one));
-}
+const newSteps = (head) => ({ head, list: [], open: [], merged: new Map(), world: newWorld(head.nodes) });
 
 // Of a repeated round, only the last state of each node is kept.
 function mergeEvents({ merged }, events) {
@@ -48,30 +23,15 @@ function keepStep(steps, events, say) {
 }
 
 function addStep(steps, events, say) {
-  const { world, head } = steps;
-  const [, , kind, n, term, hasBadLinks = false] = events.findLast((event) => event[1] === "fact") || [];
-  const wasLeader = world.nodes[n - 1]?.role === "leader";
-  change(world, events.filter((event) => Object.hasOwn(changing, event[1])).map(([ms, name, ...rest]) => ({ ms, kind: name, rest, at: 0 })));
-  const quorum = quorumOf(head, world);
-  const actors = [n, ...events.filter((event) => event[1] === "node").map((event) => event[2])];
-  const lacksMajority = actors.every((one) => one > 0 && countReached(world, one) < quorum);
-  if (kind === "ask") noteRequests(steps, actors, term, hasBadLinks);
-  const isInVain = ["ask", "answer", "split", "leave"].includes(kind) && !wasLeader && !world.frozen && (lacksMajority || steps.isRetrying);
-  if (["network", "process", "time", "members", "broken"].includes(kind) || kind === "won" && steps.tried.size > 0) tellAgain(steps);
-
-  if (isInVain && !steps.isRepeating && kind === "ask" && (steps.asked.has(n) || steps.isRetrying)) {
-    const why = !lacksMajority ? "Its last attempt has not succeeded, and links have a fault. Further repeated attempts are not shown."
-      : `It reaches at most ${countReached(world, n)} of ${world.voters?.length ?? head.nodes.length} voters, itself included, and needs ${quorum} votes. ` +
-      "Further attempts by nodes without a majority are not shown.";
-    const act = world.nodes[n - 1].source ? "asks for votes" : "times out";
-    keepStep(steps, events, [say[0], "say", `${head.nodes[n - 1]} ${act} again.`, why]);
-    steps.isRepeating = true;
-  } else if (isInVain && steps.isRepeating) {
+  change(steps.world, events.filter((event) => Object.hasOwn(changing, event[1])).map(([ms, name, ...rest]) => ({ ms, kind: name, rest, at: 0 })));
+  const again = events.find((event) => event[1] === "again")?.slice(2);
+  if (again?.length > 0) {
+    keepStep(steps, events, [say[0], "say", ...again]);
+  } else if (again && steps.list.length > 0) {
     mergeEvents(steps, events);
   } else {
     keepStep(steps, events, say);
   }
-  if (isInVain && kind === "ask") steps.asked.add(n);
 }
 
 function addEvent(steps, event) {

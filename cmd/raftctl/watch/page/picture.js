@@ -340,7 +340,7 @@ const listClients = ({ film, step }) => step.clients ?? (step.fact.hasClient && 
 // The measures and the world belong to one place. The rows stay the same during a step.
 function look(film, at, width, height) {
   const world = worldAt(film, at);
-  const quorum = quorumOf(film, world);
+  const quorum = world.quorum ?? film.quorum;
   const step = film.steps[clamp(ceil(at), 0, film.steps.length - 1)];
   const rows = chooseRows(film.nodes.length > rowsMost ? worldAt(film, ceil(at)) : world, step);
   const m = measure(film, rows, quorum, width, height);

@@ -44,7 +44,7 @@ const changing = {
     world.namesSides = sides.length > (majority ? 2 : 1); // Else the second one is cut off.
     world.nodes.forEach((node, i) => { node.side = max(0, sorted.findIndex((side) => side.includes(i + 1))); });
   },
-  members(world, { rest: [voters, learners] }) { Object.assign(world, { voters, learners: learners || [] }); },
+  members(world, { rest: [voters, learners, quorum] }) { Object.assign(world, { voters, learners: learners || [], quorum }); },
   frozen(world, { rest: [on, nodes] }) { Object.assign(world, { frozen: on, still: nodes || [] }); },
 };
 
@@ -80,10 +80,6 @@ const isMember = (world, i) => !world.voters || [...world.voters, ...world.learn
 // What the state of programs and servers is inferred from: "messages", "probes", both, or "" for nodes that report it.
 const sourceOf = (nodes) => [...new Set(nodes.map((node) => node.source).filter(Boolean))].sort().join(" and ");
 
-function quorumOf(film, world) {
-  return world.voters ? floor(world.voters.length / 2) + 1 : film.quorum;
-}
-
 // The cluster's clock at this place.
 function clockAt(film, at) {
   const { points } = film.steps[clamp(ceil(at), 0, film.steps.length - 1)];
@@ -112,11 +108,11 @@ function readSteps(film, events) {
       part = { text: rest[0], step: film.steps.length, isTerm: Boolean(rest[1]) };
       film.parts.push(part);
     } else if (kind === "fact") {
-      fact = { kind: rest[0], node: rest[1], term: rest[2], [{ process: "isError", write: "hasClient", ask: "hasBadLinks" }[rest[0]] ?? "ms"]: rest[3] };
+      fact = { kind: rest[0], node: rest[1], term: rest[2], [{ process: "isError", write: "hasClient" }[rest[0]] ?? "ms"]: rest[3] };
     } else if (kind === "say") {
       film.steps.push({ ms, changes, part: fact.kind === "comment" ? null : part, fact, say: rest[0], why: rest[1] || "", focus: rest[2] || null });
       changes = [];
-    } else {
+    } else if (kind !== "again") {
       changes.push({ ms, kind, rest });
     }
   }
@@ -164,14 +160,13 @@ function placeChanges(film, step, i) {
   step.points = [[i - 1, i > 0 ? film.steps[i - 1].ms : 0], ...[...order].map(([ms, n]) => [i - 0.6 + room * n, ms]), [i, step.ms]];
 }
 
-// world: the state after this step. A message fails if it is lost, or is not seen to arrive behind a cut or at a dead node.
-function followMessages(film, step, world) {
-  const isBlocked = (from, to) => from?.side !== to?.side || to?.role === "down";
+// A message fails if it is lost, or is not seen to arrive behind a cut or at a dead node.
+function followMessages(film, step) {
   const stored = new Set(step.changes.filter(({ kind, rest }) => kind === "log" && rest[2].length > 0).map(({ ms, rest }) => `${ms} ${rest[0]}`));
   for (const { kind, rest, at, ms } of step.changes) {
-    const [id, from, to, term, load] = rest;
+    const [id, from, to, term, load, isBlocked = false] = rest;
     const flight = film.flights.get(id);
-    if (kind === "send") film.flights.set(id, { id, from, to, term, load, sent: at, fails: isBlocked(world.nodes[from - 1], world.nodes[to - 1]) });
+    if (kind === "send") film.flights.set(id, { id, from, to, term, load, sent: at, fails: isBlocked });
     if (kind === "held" && flight) flight.isHeld = true;
     if (["got", "lost", "unseen"].includes(kind) && flight) {
       flight.end = max(at, flight.sent + 0.12);
@@ -228,7 +223,8 @@ function readRecording(data) {
   film.steps.forEach((step, i) => {
     placeChanges(film, step, i);
     const ofWorld = step.changes.filter((one) => Object.hasOwn(changing, one.kind));
-    followMessages(film, step, change(world, ofWorld));
+    change(world, ofWorld);
+    followMessages(film, step);
     step.changes = ofWorld;
     step.roles = world.nodes.map(({ role, term, source }) => ({ role, term, source }));
     step.lacksLogs = Boolean(film.lacks_records) && world.nodes.some(isLogMissing);

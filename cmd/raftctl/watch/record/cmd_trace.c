@@ -20,8 +20,6 @@
 #include "output/output_file.h"
 #include "output/print.h"
 #include "record/diagram.h"
-#include "recording/moments.h"
-#include "recording/table.h"
 #include "state/run.h"
 #include "timeline/election_flows.h"
 
@@ -289,20 +287,27 @@ static void read_roles(const struct call *call, struct raft_timeline *timeline)
     raft_archive_close(&archive);
 }
 
-/* Returns the change of leader in which a term was contested; term 0 = the last one. */
-static struct raft_election find_election(const struct call *call, raft_term term)
+/* Returns the contest in which a term was begun; term 0 = the last one. */
+static struct raft_contest find_election(const struct call *call, raft_term term)
 {
     const struct raft_archive_source source = run_present(call);
-    struct raft_recording_table table;
-    struct raft_moments moments = {};
-    raft_recording_table_begin(&table, &source, call->view);
-    table.moments = &moments;
-    raft_recording_table_read(&table, call->view, true);
-    raft_recording_table_free(&table);
+    struct raft_archive *archive = raft_archive_open(&source);
+    struct raft_reading reading = {};
+    struct raft_elections elections = {};
+    struct raft_contest found = {};
 
-    const struct raft_election election = raft_moments_election(&moments, term);
-    raft_moments_free(&moments);
-    return election;
+    raft_reading_begin(&reading, call->view);
+    for (struct raft_archive_item item; raft_archive_next(archive, &item);) {
+        if (item.kind == RAFT_ARCHIVE_EVENT) {
+            raft_reading_event(&reading, &item.event);
+            raft_elections_event(&elections, &reading, &item.event, item.real);
+            raft_elections_select(&elections, &reading, term, &found);
+        }
+    }
+
+    raft_elections_free(&elections);
+    raft_archive_close(&archive);
+    return found;
 }
 
 /* Shows the messages of a past election, which the nodes have recorded. */
@@ -314,7 +319,7 @@ static void read_election(struct trace *trace)
     }
 
     raft_term term = options_number(&trace->call->options, "term", 0);
-    const struct raft_election election = find_election(trace->call, term);
+    const struct raft_contest election = find_election(trace->call, term);
     if (term != 0 && election.begin == 0) {
         fatal(trace->call, EXIT_FALSE,
               "no election of term %" PRIu64 " was recorded (raftctl timeline shows the terms)",

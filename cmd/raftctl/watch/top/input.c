@@ -263,7 +263,7 @@ static void choose_election(struct top_model *model, bool is_later, struct top_r
 
     const struct top_model *shown = top_past_shown(model);
     const struct raft_elections elections =
-        raft_elections_since(&model->elections, shown->elections.restored);
+        raft_elections_since(&model->elections, top_model_elections(shown).restored);
     raft_term term = model->shown_term == 0
                          ? top_model_newest_election(shown)
                          : find_election(&elections, model->shown_term, is_later);
@@ -312,7 +312,7 @@ static const char *explain_missing_replay(const struct top_model *model)
     if (model->view.nodes_count > TOP_RING_NODES_MAX) {
         return "no replay: the ring has no room for so many nodes (e: the votes)";
     }
-    if (model->past.moment != nullptr && model->past.moment->kind == RAFT_MOMENT_FAULT) {
+    if (model->moment != nullptr && model->moment->kind == RAFT_MOMENT_FAULT) {
         return "a fault has no replay (]: a later moment)";
     }
     return "no replay: its steps are not recorded (e: the votes)";
@@ -501,10 +501,8 @@ static void say_key_is_unused(struct top_model *model, uint32_t key, const char 
 /* Returns to the present for the keys that need it. Returns true if the key does nothing else. */
 static bool press_past(struct top_model *model, uint32_t key, const struct top_key *row)
 {
-    bool acts = row != nullptr && row->changes;
-    bool shows_present = row != nullptr && (row->act == TOP_ACT_INSPECT ||
-                                            row->act == TOP_ACT_LOGS || row->act == TOP_ACT_HELD);
-    if (key != TOP_KEY_ESCAPE && !acts && !shows_present) {
+    bool acts = row != nullptr && (row->changes || row->act == TOP_ACT_HELD);
+    if (key != TOP_KEY_ESCAPE && !acts) {
         return false;
     }
 
@@ -518,7 +516,7 @@ static bool press_past(struct top_model *model, uint32_t key, const struct top_k
                  "back in the present; press %s again to act on the cluster",
                  top_key_label(row->key, letter));
     }
-    return !shows_present;
+    return true;
 }
 
 static void press_nodes(struct top_model *model, uint32_t key, struct top_request *request)

@@ -126,9 +126,9 @@ static void cover_name(struct summary *summary, int room)
 static void add_modes(const struct top_model *model, int sides_width, struct summary *summary)
 {
     const struct raft_view *view = &model->view;
-    if (model->past.moment != nullptr) {
+    if (model->moment != nullptr) {
         add_piece(summary, RANK_ALARM, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " %s %s ",
-                  raft_duration_show(model->past.age_ns / NS_PER_US, RAFT_DURATION_UPTIME).text,
+                  raft_duration_show(model->age_ns / NS_PER_US, RAFT_DURATION_UPTIME).text,
                   model->is_previous ? "before the end" : "ago");
     }
     if (view->frozen) {
@@ -187,7 +187,8 @@ static void add_health(const struct top_model *model, struct summary *summary)
 /* Writes how long it took to elect the present leader; "" if that is not known. */
 static void write_failover(const struct top_model *model, char *text, size_t bytes)
 {
-    const struct raft_failover *last = raft_failovers_present(&model->timeline.failovers);
+    const struct raft_failovers failovers = top_model_failovers(model);
+    const struct raft_failover *last = raft_failovers_present(&failovers);
     text[0] = '\0';
     if (last != nullptr && last->timing != RAFT_FAILOVER_UNTIMED &&
         last->new_leader.id == model->view.leader) {
@@ -249,7 +250,7 @@ static int measure_sides(const struct top_model *model, int columns, bool has_ti
     if (model->view.rate != 0 && model->view.rate != REAL_RATE_PPM) {
         room -= (int)strlen("  speed 0.1x");
     }
-    if (model->past.moment != nullptr) {
+    if (model->moment != nullptr) {
         room -= (int)strlen("   1m05s ago ");
     }
     if (model->follows_paper) {
@@ -265,7 +266,7 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     char failover[48] = "";
     char outage[48] = "";
     write_failover(model, failover, sizeof failover);
-    if (model->past.moment == nullptr) {
+    if (model->moment == nullptr) {
         write_outage(model, outage, sizeof outage);
     }
 
@@ -396,7 +397,7 @@ void top_line_hidden(const struct top_model *model, struct top_frame *frame, int
     struct top_pen pen = top_pen_at(frame, 1, y);
     const struct top_pane_row *enlarged = &top_pane_table[model->enlarged];
     if (model->enlarged != TOP_PANE_NODES) {
-        top_pen_format(&pen, TOP_DIM, "%s is enlarged. Press Esc to go back", enlarged->name);
+        top_pen_format(&pen, TOP_DIM, "This pane is enlarged. Press Esc to go back");
         top_pen_format(&pen, TOP_DIM, top_layout_can_hide(model) ? ", or %c to hide it." : ".",
                        (char)enlarged->key);
         return;
@@ -460,7 +461,7 @@ static const struct hint *choose_hints(const struct top_model *model)
     static const struct hint past[] = {{'[', "earlier"}, {']', "later"}, {'a', "replay"},
                                        {'>', "step"},    {'e', "votes"}, {0, nullptr}};
 
-    if (model->past.moment != nullptr) {
+    if (model->moment != nullptr) {
         return past;
     }
     if (model->gone) {
@@ -518,7 +519,7 @@ static bool is_idle(const struct top_model *model, const struct top_key *key)
         return model->past.moments.count == 0;
     }
     if (key->act == TOP_ACT_ELECTION && !model->simulated) {
-        return model->elections.count == 0 || !top_pane_exists(model, TOP_PANE_VOTES);
+        return top_model_elections(model).count == 0 || !top_pane_exists(model, TOP_PANE_VOTES);
     }
     return false;
 }
@@ -552,9 +553,10 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
 
     char tagged[TOP_COMMAND_BYTES];
     bool has_tags = !is_held && !model->gone && top_model_targets(model, tagged, sizeof tagged);
-    if (model->past.moment != nullptr) {
+    if (model->moment != nullptr) {
         top_pen_format(&pen, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " %zu of %zu ",
-                       model->past.place + 1, model->past.moments.count);
+                       raft_moments_find(&model->past.moments, model->moment->number) + 1,
+                       model->past.moments.count);
         pen.x++;
         draw_hint(&pen, TOP_KEY_ESCAPE, "present");
     } else if (has_tags) {

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/text.h"
 #include "shm/event_fields.h"
@@ -44,26 +45,87 @@ static void track_stop(struct top_model *model, uint32_t slot, const struct raft
     }
 }
 
+/* Returns the real time that the cluster has spent in finished freezes up to this time. */
+static uint64_t sum_freezes(const struct top_model *model, uint64_t real)
+{
+    size_t count = model->freezes_count;
+    while (count > 0 && model->freezes[count - 1].begin > real) {
+        count--;
+    }
+    if (count == 0) {
+        return 0;
+    }
+
+    const struct top_freeze *last = &model->freezes[count - 1];
+    return last->total - (last->end - MIN(last->end, real));
+}
+
 /* Returns the time for the timeline and the commit rate, in ns. It stops during a freeze. */
 static uint64_t unfrozen_time(const struct top_model *model, uint64_t real)
 {
-    uint64_t at =
-        model->frozen_since != 0 && real > model->frozen_since ? model->frozen_since : real;
-    return at > model->frozen_total ? at - model->frozen_total : 0;
+    if (model->frozen_since != 0) {
+        real = MIN(real, model->frozen_since);
+    }
+    return real - sum_freezes(model, real);
 }
 
-/* Sums up the real time that the cluster has spent frozen. */
 static void track_freeze(struct top_model *model, bool is_frozen, uint64_t real)
 {
-    if (is_frozen && model->frozen_since == 0) {
+    uint64_t begin = model->frozen_since;
+    if (is_frozen && begin == 0) {
         model->frozen_since = real;
-    } else if (!is_frozen && model->frozen_since != 0) {
-        if (real > model->frozen_since) {
-            model->frozen_total += real - model->frozen_since;
-            top_past_add_freeze(&model->past, model->frozen_since, real);
-        }
-        model->frozen_since = 0;
     }
+    if (is_frozen || begin == 0) {
+        return;
+    }
+
+    const struct top_freeze freeze = {begin, MAX(real, begin),
+                                      sum_freezes(model, UINT64_MAX) + MAX(real, begin) - begin};
+    model->freezes = raft_array_reserve(model->freezes, &model->freezes_room,
+                                        model->freezes_count + 1, sizeof freeze);
+    model->freezes[model->freezes_count++] = freeze;
+    model->frozen_since = 0;
+}
+
+uint64_t top_model_timeline_end(const struct top_model *model)
+{
+    if (model->moment == nullptr) {
+        return model->timeline.end;
+    }
+    return MAX(unfrozen_time(model, model->real), model->timeline.begin);
+}
+
+struct raft_failovers top_model_failovers(const struct top_model *model)
+{
+    struct raft_failovers failovers = model->timeline.failovers;
+    uint64_t end = top_model_timeline_end(model);
+
+    /* All that happens during one freeze has the same time. */
+    for (; model->moment != nullptr && failovers.count > 0; failovers.count--) {
+        const struct raft_failover *last = &failovers.list[failovers.count - 1];
+        if (last->end.ns < end ||
+            (last->end.ns == end && last->new_leader.term <= model->view.term)) {
+            break;
+        }
+    }
+    return failovers;
+}
+
+struct raft_elections top_model_elections(const struct top_model *model)
+{
+    if (model->moment == nullptr) {
+        return model->elections;
+    }
+
+    struct raft_elections elections =
+        raft_elections_since(&model->elections, model->moment->after.restored);
+    for (; elections.count > 0; elections.count--) {
+        const struct raft_candidacy *last = &elections.list[elections.count - 1];
+        if (last->begin < top_model_timeline_end(model) || last->attempt_seq <= model->view.seq) {
+            break;
+        }
+    }
+    return elections;
 }
 
 void top_model_event(struct top_model *model, const struct raft_shm_event *event)
@@ -144,7 +206,7 @@ static raft_index find_commit(const struct top_model *model)
 
 uint64_t top_model_rates_ms(const struct top_model *model, uint64_t real)
 {
-    uint64_t part_of_column = model->frozen_total % (UINT64_C(1000000) * TOP_RATES_MS);
+    uint64_t part_of_column = sum_freezes(model, UINT64_MAX) % (UINT64_C(1000000) * TOP_RATES_MS);
     return (unfrozen_time(model, real) + part_of_column) / 1000000;
 }
 
@@ -229,7 +291,10 @@ void top_model_forget(struct top_model *model)
 
     model->is_in_gap = false;
     model->healed_id = 0;
-    model->frozen_total = 0;
+    free(model->freezes);
+    model->freezes = nullptr;
+    model->freezes_count = 0;
+    model->freezes_room = 0;
     model->frozen_since = 0;
 }
 
@@ -283,7 +348,8 @@ const struct raft_view_node *top_model_selected(const struct top_model *model)
 raft_term top_model_newest_election(const struct top_model *model)
 {
     const struct raft_candidacy *list[RAFT_NODES_MAX];
-    return raft_elections_newest(&model->elections, list) > 0 ? list[0]->term : 0;
+    const struct raft_elections elections = top_model_elections(model);
+    return raft_elections_newest(&elections, list) > 0 ? list[0]->term : 0;
 }
 
 const struct top_held *top_model_held(const struct top_model *model)

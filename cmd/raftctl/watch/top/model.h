@@ -87,10 +87,12 @@ struct top_text {
 
 struct top_model {
     /* The cluster at the time `real`. The model of a moment has only what is recorded of this. */
-    bool gone;       /* there is no status table: the cluster is down */
-    bool is_deleted; /* it is gone, and so are its files */
-    uint64_t real;   /* raft_shm_wall() of the last update */
-    bool is_in_gap;  /* events are missing, and no state has followed */
+    const struct raft_past_moment *moment; /* nullptr = it is the present */
+    uint64_t age_ns;                       /* of that moment */
+    bool gone;                             /* there is no status table: the cluster is down */
+    bool is_deleted;                       /* it is gone, and so are its files */
+    uint64_t real;                         /* raft_shm_wall() of the last update */
+    bool is_in_gap;                        /* events are missing, and no state has followed */
     struct raft_view view;
     struct top_progress {
         raft_index commit;
@@ -112,10 +114,16 @@ struct top_model {
 
     /* The run so far. The model of a moment borrows everything from here on. */
     char name[RAFT_CLUSTER_NAME_MAX + 1]; /* from the command line */
-    bool is_previous;              /* it is gone, and the model has the record of its last run */
-    bool follows_paper;            /* the nodes use neither pre-vote nor check-quorum */
-    uint64_t frozen_total;         /* ns of earlier freezes; left out of the timeline */
-    uint64_t frozen_since;         /* when it was frozen, raft_shm_wall(); 0 = time goes on */
+    bool is_previous;   /* it is gone, and the model has the record of its last run */
+    bool follows_paper; /* the nodes use neither pre-vote nor check-quorum */
+    size_t freezes_count;
+    size_t freezes_room;
+    struct top_freeze {
+        uint64_t begin; /* raft_shm_wall() */
+        uint64_t end;
+        uint64_t total;    /* ns of this one and all earlier ones */
+    } *freezes;            /* owned; those that are over. They are left out of the timeline */
+    uint64_t frozen_since; /* when it was frozen, raft_shm_wall(); 0 = time goes on */
     struct raft_timeline timeline; /* its time stops while the cluster is frozen */
     struct raft_elections elections;
     struct top_rates rates;
@@ -195,6 +203,12 @@ void top_model_switch(struct top_model *model, const char *name);
 
 /* Returns the time for `rates` in ms. Its columns begin with those of shm/history.h. */
 uint64_t top_model_rates_ms(const struct top_model *model, uint64_t real);
+
+/* These return the history of the run as far as the model's own time. The results borrow its lists.
+ */
+uint64_t top_model_timeline_end(const struct top_model *model);
+struct raft_failovers top_model_failovers(const struct top_model *model);
+struct raft_elections top_model_elections(const struct top_model *model);
 
 /* Advances the time. */
 void top_model_tick(struct top_model *model, uint64_t real);

@@ -90,8 +90,8 @@ static void add_paper(const struct top_model *model, struct top_pen *pen)
 
 int top_page_basics(const struct top_model *model, struct top_frame *frame, int y)
 {
-    const char *basics = model->simulated ? "nN.,eEf0Kw:q" : "wWK0\rsiHfa[G:q";
-    struct top_pen pen = top_pen_at(frame, 1, y + 1);
+    const char *basics = model->simulated ? "nN.,eEf0Kw:q" : "wWK0\rsiHfa[EG:q";
+    struct top_pen pen = top_pen_at(frame, 1, y);
     for (; *basics != '\0'; basics++) {
         const struct top_key *key = top_key_find((unsigned char)*basics);
         if (is_usable(model, key)) {
@@ -108,6 +108,8 @@ int top_page_basics(const struct top_model *model, struct top_frame *frame, int 
 int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
 {
     static const char *const words[][2] = {
+        {"term", "the number of an election; each term has at most one leader"},
+        {"voter", "a node that counts for a majority, which a learner does not"},
         {"pre-vote", "a node asks who would vote for it (PreVote); no new term begins yet"},
         {"stale", "a stale leader believes that it leads, but no majority follows it"},
         {"commit", "the highest index that the node knows to be committed"},
@@ -198,7 +200,8 @@ int top_page_node(const struct top_model *model, struct top_frame *frame, int y)
     char text[TOP_FRAME_WIDTH_MAX];
 
     if (node == nullptr) {
-        return y;
+        add_text(&pen, TOP_PLAIN, model->moment != nullptr ? "It was no member at that time." : "");
+        return pen.y;
     }
 
     (void)top_words_note(model, node, text, sizeof text); /* Its style is not used. */
@@ -212,6 +215,11 @@ int top_page_node(const struct top_model *model, struct top_frame *frame, int y)
         add_line(&pen, "substate", "%s: %s",
                  raft_substate_name((enum raft_substate)node->node.substate),
                  top_words_explain_substate(node->node.substate));
+    }
+
+    if (model->moment != nullptr) {
+        add_line(&pen, "", "%s", "The other details are known only in the present.");
+        return pen.y;
     }
 
     bool has_votes = raft_view_has_votes(&model->view);

@@ -11,10 +11,18 @@
 
 enum { LOWEST_BLOCK = 0x2581, LEVELS = 8 }; /* of one row */
 
+/* Returns how many columns were added since the time of the model. */
+static uint64_t count_later_columns(const struct top_model *model)
+{
+    uint64_t column = top_model_rates_ms(model, model->real) / TOP_RATES_MS;
+    return model->moment != nullptr ? model->rates.column - MIN(column, model->rates.column) : 0;
+}
+
 static bool knows_rate(const struct top_model *model)
 {
-    if (model->past.moment != nullptr) {
-        return !model->past.lacks_rates && model->rates.column != 0;
+    /* The ring of rates must still have as many columns before the moment as a pane shows. */
+    if (model->moment != nullptr) {
+        return model->rates.column != 0 && count_later_columns(model) <= TOP_RATES_COLUMNS / 2;
     }
     return !model->simulated && (model->view.unknown & RAFT_KNOWN_COMMIT) == 0;
 }
@@ -22,7 +30,8 @@ static bool knows_rate(const struct top_model *model)
 /* Returns the rate in a column of the pane; age 0 is the newest. */
 static uint64_t find_rate(const struct top_model *model, int age)
 {
-    return age > 0 ? top_rates_at(&model->rates, (uint32_t)age) : 0;
+    uint32_t later = (uint32_t)count_later_columns(model);
+    return age > 0 ? top_rates_at(&model->rates, later + (uint32_t)age) : 0;
 }
 
 /* Returns the highest rate of the columns that this pane has room for. */
@@ -72,14 +81,14 @@ void top_pane_commits(const struct top_model *model, struct top_frame *frame,
     top_pane_border(frame, box, "Commits per second", false);
     if (!knows_rate(model)) {
         top_pen_text(&pen, TOP_DIM,
-                     model->past.moment != nullptr ? "The rate of that time is not known."
-                                                   : "The commit index is not known.");
+                     model->moment != nullptr ? "The rate of that time is not known."
+                                              : "The commit index is not known.");
         return;
     }
 
     if (top < TOP_LOAD_RATE_MIN) {
         top = TOP_LOAD_RATE_MIN;
-        bool can_load = !model->readonly && !model->has_load && model->past.moment == nullptr;
+        bool can_load = !model->readonly && !model->has_load && model->moment == nullptr;
         top_pane_note(frame, box, true, can_load ? "W starts a load" : "");
     }
 

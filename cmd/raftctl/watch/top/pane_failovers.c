@@ -34,32 +34,32 @@ static void draw_reason(const struct raft_failover *failover, struct top_pen *pe
 void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
                         const struct top_box *box)
 {
-    const struct raft_failovers *failovers = &model->timeline.failovers;
+    const struct raft_failovers failovers = top_model_failovers(model);
     size_t rows = (size_t)(box->rows - TOP_BORDER_ROWS);
-    size_t first = failovers->count > rows ? failovers->count - rows : 0;
+    size_t first = failovers.count > rows ? failovers.count - rows : 0;
     char time[TOP_WORDS_TIME];
     struct top_pen pen = top_pane_row(frame, box, 0);
 
     top_pane_border(frame, box, "Failovers", false);
-    if (failovers->count == 0) {
+    if (failovers.count == 0) {
         top_pen_text(&pen, TOP_DIM,
                      model->timeline.reading.is_connected ? "Not measured." : "None observed.");
     }
 
-    for (size_t i = first; i < failovers->count; i++) {
-        const struct raft_failover *one = &failovers->list[i];
+    for (size_t i = first; i < failovers.count; i++) {
+        const struct raft_failover *one = &failovers.list[i];
         bool is_timed = one->timing != RAFT_FAILOVER_UNTIMED;
         bool is_approximate = one->timing == RAFT_FAILOVER_APPROXIMATE;
 
         pen = top_pane_row(frame, box, (int)(i - first));
-        top_pen_field(&pen, i + 1 == failovers->count ? TOP_BOLD : TOP_PLAIN,
+        top_pen_field(&pen, i + 1 == failovers.count ? TOP_BOLD : TOP_PLAIN,
                       is_timed ? top_words_failover(model, one->duration_us, is_approximate, time)
                                : "-",
                       -TIME_WIDTH);
         draw_reason(one, &pen);
     }
 
-    struct raft_failover_summary summary = raft_failovers_summarize(failovers, 0);
+    struct raft_failover_summary summary = raft_failovers_summarize(&failovers, 0);
     size_t counted = summary.median_count;
     if (summary.count < 2 || counted == 0) {
         return;
@@ -74,8 +74,8 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     snprintf(worst, sizeof worst, ", worst %s",
              top_words_failover(model, summary.worst_us, false, time));
     snprintf(rest, sizeof rest, " of %zu", counted);
-    if (counted < failovers->count) {
-        raft_text_append(rest, sizeof rest, ", %zu left out", failovers->count - counted);
+    if (counted < failovers.count) {
+        raft_text_append(rest, sizeof rest, ", %zu left out", failovers.count - counted);
     }
 
     /* The worst time is dropped first if the note does not fit. */

@@ -74,7 +74,9 @@ struct event_page {
 static int list_events(const struct top_model *model, int rows, struct event_page *page)
 {
     enum { FEW_ROWS = 5 };
-    if (rows > FEW_ROWS || model->log.won == 0 || model->filter[0] != '\0' ||
+    const struct raft_past_moment *moment = model->moment;
+    bool is_open = moment != nullptr && moment->kind == RAFT_MOMENT_ELECTION && moment->leader == 0;
+    if (rows > FEW_ROWS || model->log.won == 0 || is_open || model->filter[0] != '\0' ||
         model->log.shown_until != 0 || model->simulated) {
         return (int)top_eventlog_list(&model->log, page->events, (uint32_t)rows);
     }
@@ -263,7 +265,7 @@ void top_pane_messages(const struct top_model *model, struct top_frame *frame,
         top_pen_text(&pen, TOP_DIM, "T enlarges the events.");
     }
 
-    if (model->past.moment != nullptr) {
+    if (model->moment != nullptr) {
         struct top_pen pen = top_pane_row(frame, box, 0);
         top_pen_text(&pen, TOP_DIM, "Only the replay shows the messages of that time.");
     }

@@ -375,7 +375,7 @@ static uint32_t draw_row(const struct top_model *model, const struct plan *plan,
     pen->x = plan->left;
 
     uint32_t drawn = 0;
-    if (log->state == TOP_LOG_UNKNOWN && model->past.moment != nullptr && node->node.last != 0) {
+    if (log->state == TOP_LOG_UNKNOWN && model->moment != nullptr && node->node.last != 0) {
         top_pen_format(pen, TOP_DIM, "at least %" PRIu64 " entries", node->node.last);
     } else if (log->state == TOP_LOG_UNKNOWN) {
         top_pen_text(pen, TOP_DIM, "-");

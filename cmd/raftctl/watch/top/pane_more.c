@@ -83,8 +83,8 @@ static void draw_link(const struct top_model *model, raft_id from, raft_id to, i
         top_pen_field(pen, TOP_PLAIN, "", width);
     } else if (raft_faults_is_cut(&view->faults, view->now, from, to)) {
         top_pen_field(pen, TOP_RED | TOP_BOLD, "X", width);
-    } else if (model->past.moment != nullptr &&
-               (model->past.moment->after.faults & RAFT_FAULT_BIT(LINK)) != 0) {
+    } else if (model->moment != nullptr &&
+               (model->moment->after.faults & RAFT_FAULT_BIT(LINK)) != 0) {
         top_pen_field(pen, TOP_DIM, "-", width); /* It is not recorded which links were bad. */
     } else if (raft_faults_link(&view->faults, view->now, from, to, &link)) { /* slow or lossy */
         top_pen_field(pen, TOP_YELLOW | TOP_BOLD, "~", width);

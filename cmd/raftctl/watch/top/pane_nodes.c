@@ -238,7 +238,7 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
 
         /* A busy node records its log with a delay. */
         raft_index bound = column->write == write_last ? node->node.last : node->node.commit;
-        if (model->past.moment != nullptr && column->is_bounded && text[0] == '-' && bound != 0) {
+        if (model->moment != nullptr && column->is_bounded && text[0] == '-' && bound != 0) {
             top_words_number(bound, width - 1, text, sizeof text);
             raft_text_append(text, sizeof text, "+");
         }
@@ -433,7 +433,7 @@ static void draw_needed_node(const struct top_model *model, const struct top_nee
                              struct top_pen *pen)
 {
     const struct raft_view_node *node = needed->node;
-    if (model->past.moment != nullptr) {
+    if (model->moment != nullptr) {
         enum raft_timeline_state state = top_pane_needed_role_at(model, needed, 0, 1);
         top_pen_text(pen, top_roles[state].style, raft_narrator_states[state].name);
         return;
@@ -454,7 +454,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
 
     top_pane_border(frame, box, "Nodes",
                     model->mode != TOP_MODE_HELD && model->shown_term == 0 &&
-                        model->past.moment == nullptr);
+                        model->moment == nullptr);
 
     struct top_pen pen = top_pane_row(frame, box, -1); /* the upper border */
     pen.x = role_x - 1;                                /* Each title begins with a blank. */
@@ -502,7 +502,7 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     }
 
     /* These two sum up the whole run. */
-    if (model->past.moment == nullptr) {
+    if (model->moment == nullptr) {
         pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
         draw_rate(model, &pen);
         note_longest_outage(model, frame, box);

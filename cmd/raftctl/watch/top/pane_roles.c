@@ -56,11 +56,11 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
 
     /* The timeline keeps only the last of the states that a node has had during one freeze. */
     const struct raft_view_node *then = raft_view_find(&model->view, id);
-    if (node != nullptr && age == 0 && model->past.moment != nullptr && then != nullptr) {
+    if (node != nullptr && age == 0 && model->moment != nullptr && then != nullptr) {
         return raft_timeline_state(then);
     }
 
-    return find_role(node, model->timeline.end, age, length);
+    return find_role(node, top_model_timeline_end(model), age, length);
 }
 
 enum raft_timeline_state top_pane_needed_role_at(const struct top_model *model,
@@ -69,7 +69,7 @@ enum raft_timeline_state top_pane_needed_role_at(const struct top_model *model,
 {
     /* Its history goes on after an earlier moment, so the last column has no length. */
     return find_role(raft_timeline_find(&needed->owner->timeline, needed->node->id),
-                     model->timeline.end, age, age == 0 ? 1 : length);
+                     top_model_timeline_end(model), age, age == 0 ? 1 : length);
 }
 
 static uint32_t choose_rune(const struct top_frame *frame, enum raft_timeline_state state)
@@ -203,7 +203,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
     raft_text_append(title, sizeof title, "%s", raft_duration_show(us, RAFT_DURATION_WHOLE).text);
 
     top_pane_border(frame, box, title, false);
-    top_pane_note(frame, box, false, model->past.moment != nullptr ? "then" : "now");
+    top_pane_note(frame, box, false, model->moment != nullptr ? "then" : "now");
 
     struct shown shown = {0, 0};
     int row = 0;

@@ -97,6 +97,7 @@ static void write_headline(const struct raft_round *round, struct top_flow *flow
 static void write_refusals(const struct top_model *model, const struct raft_candidacy *candidacy,
                            struct top_flow *flow)
 {
+    const struct raft_elections elections = top_model_elections(model);
     uint32_t quoted = 1U << RAFT_VOTE_REASON_VOTED | 1U << RAFT_VOTE_REASON_TERM;
     for (uint32_t i = 0; i < candidacy->answers_count; i++) {
         const struct raft_answered *answer = &candidacy->answers[i];
@@ -108,7 +109,7 @@ static void write_refusals(const struct top_model *model, const struct raft_cand
 
         char why[RAFT_REASONS_TEXT];
         char text[2 * RAFT_REASONS_TEXT];
-        raft_reasons_refusal(&model->elections, candidacy, answer, why, sizeof why);
+        raft_reasons_refusal(&elections, candidacy, answer, why, sizeof why);
         snprintf(text, sizeof text, "n%u refused n%u: %s.", answer->voter, candidacy->id, why);
         write_sentence(flow, TOP_PLAIN, text);
         quoted |= 1U << answer->reason;
@@ -204,13 +205,14 @@ static enum rank find_rank(const struct raft_round *round, const struct raft_can
 /* Finds the election to show, with its candidacies in the order of their ranks. */
 static void find_round(const struct top_model *model, struct raft_round *round)
 {
+    const struct raft_elections elections = top_model_elections(model);
     struct raft_round all;
     raft_term term = model->shown_term != 0 ? model->shown_term : top_model_newest_election(model);
-    raft_elections_round(&model->elections, term, model->view.voters, &all);
+    raft_elections_round(&elections, term, model->view.voters, &all);
 
     /* A node that has missed the election may campaign in its term long after it. */
-    for (size_t i = 0; i < model->elections.count && all.count < RAFT_NODES_MAX; i++) {
-        const struct raft_candidacy *late = &model->elections.list[i];
+    for (size_t i = 0; i < elections.count && all.count < RAFT_NODES_MAX; i++) {
+        const struct raft_candidacy *late = &elections.list[i];
         if (late->term == term && late->has_requested_votes && late > all.list[all.count - 1]) {
             all.list[all.count++] = late;
         }

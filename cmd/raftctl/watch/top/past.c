@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/array.h"
 #include "base/assert.h"
 #include "base/units.h"
 #include "top/model.h"
@@ -21,16 +20,8 @@ void top_past_free(struct top_past *past)
 {
     raft_moments_free(&past->moments);
     raft_recording_table_free(&past->table);
-    free(past->freezes);
-    free(past->copy);
+    free(past->then);
     memset(past, 0, sizeof *past);
-}
-
-void top_past_add_freeze(struct top_past *past, uint64_t begin, uint64_t end)
-{
-    past->freezes = raft_array_reserve(past->freezes, &past->freezes_room, past->freezes_count + 1,
-                                       sizeof *past->freezes);
-    past->freezes[past->freezes_count++] = (struct top_freeze){begin, end};
 }
 
 void top_past_read(struct top_past *past, const struct raft_archive_source *source,
@@ -78,7 +69,7 @@ static bool plays_by_itself(const struct raft_past_moment *moment,
     case RAFT_MOMENT_FAULT:
         break;
     case RAFT_MOMENT_ELECTION:
-        return moment->election.won != 0;
+        return moment->leader != 0;
     case RAFT_MOMENT_WRITE:
         return is_own_write(moment, write);
     case RAFT_MOMENT_REPAIR:
@@ -125,10 +116,13 @@ bool top_past_play(struct top_model *model, struct top_own_write *write, uint64_
         return has_pending && past->moments.open != nullptr;
     }
 
-    /* Only an election interrupts the replay of an election. */
+    /* The replay of an election gives way only to another one, or to a later press of w. */
     if (moment->kind != RAFT_MOMENT_ELECTION && model->replay.kind == RAFT_MOMENT_ELECTION &&
         top_replay_is_open(model)) {
-        return false;
+        size_t playing = raft_moments_find(&past->moments, past->replayed);
+        if (write->began < past->moments.list[playing]->after.real) {
+            return false;
+        }
     }
 
     bool awaits_reply = moment->kind == RAFT_MOMENT_WRITE && write->ended == 0;
@@ -169,8 +163,8 @@ static void choose_moment(struct top_model *model, const struct raft_past_moment
 {
     struct top_past *past = &model->past;
     top_past_leave(model);
-    if (past->copy == nullptr) {
-        past->copy = raft_malloc(sizeof *past->copy);
+    if (past->then == nullptr) {
+        past->then = raft_malloc(sizeof *past->then);
     }
 
     past->number = moment->number;
@@ -262,32 +256,17 @@ bool top_past_move(struct top_model *model, bool is_later)
     return place > 0;
 }
 
-/* -- the copy ---------------------------------------------------------------------------------- */
-
-/* Returns the time of the timeline, which stands still during a freeze. */
-static uint64_t find_unfrozen_time(const struct top_model *model, uint64_t real)
-{
-    const struct top_past *past = &model->past;
-    if (model->frozen_since != 0) {
-        real = MIN(real, model->frozen_since);
-    }
-
-    uint64_t frozen = 0;
-    for (size_t i = 0; i < past->freezes_count && past->freezes[i].begin < real; i++) {
-        frozen += MIN(past->freezes[i].end, real) - past->freezes[i].begin;
-    }
-    return real - frozen;
-}
+/* -- the model of a moment --------------------------------------------------------------------- */
 
 static void show_logs(const struct top_model *model, const struct raft_moment_state *state,
-                      struct top_model *copy)
+                      struct top_model *then)
 {
-    copy->details.others_count = model->details.others_count;
-    memcpy(copy->details.others, model->details.others, sizeof copy->details.others);
+    then->details.others_count = model->details.others_count;
+    memcpy(then->details.others, model->details.others, sizeof then->details.others);
 
-    for (uint32_t i = 0; i < copy->view.nodes_count; i++) {
-        const struct raft_view_node *node = &copy->view.nodes[i];
-        struct top_log *log = &copy->details.logs[node->slot];
+    for (uint32_t i = 0; i < then->view.nodes_count; i++) {
+        const struct raft_view_node *node = &then->view.nodes[i];
+        struct top_log *log = &then->details.logs[node->slot];
         if (!raft_view_knows(node, RAFT_KNOWN_LOG)) {
             continue;
         }
@@ -312,74 +291,24 @@ static void show_logs(const struct top_model *model, const struct raft_moment_st
     }
 }
 
-/* The lists are shared with the model, so only their lengths change. */
-static void cut_histories(struct top_model *copy, uint64_t time)
-{
-    struct raft_timeline *timeline = &copy->timeline;
-    timeline->end = MAX(time, timeline->begin);
-    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
-        struct raft_timeline_node *node = &timeline->nodes[i];
-        while (node->count > 0 && node->spans[node->count - 1].begin > time) {
-            node->count--;
-        }
-    }
-
-    /* All that happens during one freeze has the same time. */
-    struct raft_failovers *failovers = &timeline->failovers;
-    for (; failovers->count > 0; failovers->count--) {
-        const struct raft_failover *last = &failovers->list[failovers->count - 1];
-        if (last->end.ns < time ||
-            (last->end.ns == time && last->new_leader.term <= copy->view.term)) {
-            break;
-        }
-    }
-
-    struct raft_elections *elections = &copy->elections;
-    for (; elections->count > 0; elections->count--) {
-        const struct raft_candidacy *last = &elections->list[elections->count - 1];
-        if (last->begin < time || last->attempt_seq <= copy->view.seq) {
-            break;
-        }
-    }
-}
-
-/* The ring of rates must still have as many columns before the moment as a pane shows. */
-static void cut_rates(struct top_model *copy, uint64_t time)
-{
-    struct top_rates *rates = &copy->rates;
-    uint64_t part_of_column = copy->frozen_total % ((uint64_t)NS_PER_MS * TOP_RATES_MS);
-    uint64_t column = (time + part_of_column) / NS_PER_MS / TOP_RATES_MS;
-
-    copy->past.lacks_rates = rates->column > column + TOP_RATES_COLUMNS / 2;
-    for (; !copy->past.lacks_rates && rates->column > column; rates->column--) {
-        rates->counts[rates->column % TOP_RATES_COLUMNS] = 0;
-    }
-}
-
 const struct top_model *top_past_shown(const struct top_model *model)
 {
     const struct top_past *past = &model->past;
-    if (past->number == 0 || past->moment != nullptr) {
+    if (past->number == 0 || model->moment != nullptr) {
         return model;
     }
 
     /* If the chosen moment is forgotten, the next one stands in. The newest is never forgotten. */
-    size_t place = raft_moments_find(&past->moments, past->number);
-    const struct raft_past_moment *moment = past->moments.list[place];
-    struct top_model *copy = past->copy;
-    top_model_borrow(copy, model);
-    copy->past.moment = moment;
-    copy->past.place = place;
-    copy->past.age_ns = model->real - MIN(model->real, moment->after.real);
-    copy->real = moment->after.real;
+    const struct raft_past_moment *moment =
+        past->moments.list[raft_moments_find(&past->moments, past->number)];
+    struct top_model *then = past->then;
+    top_model_borrow(then, model);
+    then->moment = moment;
+    then->real = moment->after.real;
+    then->age_ns = model->real - MIN(model->real, then->real);
 
-    raft_moment_view(&moment->after, &model->view, &copy->view);
-    (void)raft_sides_of_network(&copy->view.faults, copy->view.now, &copy->sides);
-    show_logs(model, &moment->after, copy);
-
-    uint64_t time = find_unfrozen_time(model, moment->after.real);
-    copy->elections = raft_elections_since(&model->elections, moment->after.restored);
-    cut_histories(copy, time);
-    cut_rates(copy, time);
-    return copy;
+    raft_moment_view(&moment->after, &model->view, &then->view);
+    (void)raft_sides_of_network(&then->view.faults, then->view.now, &then->sides);
+    show_logs(model, &moment->after, then);
+    return then;
 }

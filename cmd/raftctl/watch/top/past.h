@@ -3,8 +3,9 @@
  * The moments of the run (recording/moments.h), and the dashboard at one of them.
  *
  * The model goes on following the cluster. While a moment is chosen, the panes are drawn from a
- * second model, which has only what is recorded about that time. Every replay is that of a moment,
- * whether it plays by itself or a key has chosen it.
+ * second model, whose state is what is recorded about that time. Both share the history of the run
+ * unchanged, and read it up to their own time (model.h). Every replay is that of a moment, whether
+ * it plays by itself or a key has chosen it.
  */
 #ifndef RAFTCTL_TOP_PAST_H
 #define RAFTCTL_TOP_PAST_H
@@ -20,23 +21,10 @@ struct top_model;
 struct top_past {
     struct raft_recording_table table;
     struct raft_moments moments;
-    uint64_t played;   /* no moment up to this number plays by itself any more */
-    uint64_t replayed; /* number of the moment whose replay the model has */
-    size_t freezes_count;
-    size_t freezes_room;
-    struct top_freeze {
-        uint64_t begin; /* raft_shm_wall() */
-        uint64_t end;
-    } *freezes; /* owned; those that are over */
-
+    uint64_t played;        /* no moment up to this number plays by itself any more */
+    uint64_t replayed;      /* number of the moment whose replay the model has */
     uint64_t number;        /* of the chosen moment; 0 = the present is shown */
-    struct top_model *copy; /* owned; room for top_past_shown() */
-
-    /* Only in that copy. */
-    const struct raft_past_moment *moment;
-    size_t place; /* of the moment in the list */
-    uint64_t age_ns;
-    bool lacks_rates; /* the commit rates of that time are forgotten */
+    struct top_model *then; /* owned; room for top_past_shown() */
 };
 
 /* The last write of the key w. All times are raft_shm_wall(). */
@@ -56,8 +44,6 @@ bool top_past_play(struct top_model *model, struct top_own_write *write, uint64_
 
 void top_past_free(struct top_past *past); /* leaves it all 0 */
 
-void top_past_add_freeze(struct top_past *past, uint64_t begin, uint64_t end);
-
 /* Chooses the previous or the next moment. After the last one comes the present. Returns false if
  * there is nothing in that direction. */
 bool top_past_move(struct top_model *model, bool is_later);
@@ -74,7 +60,8 @@ void top_past_choose_election(struct top_model *model, const struct raft_electio
 
 void top_past_leave(struct top_model *model);
 
-/* Returns the model to draw: this one, or the copy, which is valid until the next call. */
+/* Returns the model to draw: this one, or that of the moment, which is valid until the next call.
+ */
 const struct top_model *top_past_shown(const struct top_model *model);
 
 #endif

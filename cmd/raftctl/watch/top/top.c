@@ -514,6 +514,14 @@ static void refresh_screen(struct top *top)
     } else if (has_moved) {
         draw(top);
     }
+
+    /* Finding the moments of a long run takes as long as all else, so the first frame precedes it.
+     */
+    if (!top->needs.replay && !top->done) {
+        top->needs.replay = true;
+        top->source.read(top->source.context, &top->needs, &top->model);
+        draw(top);
+    }
 }
 
 static int choose_timeout(const struct top *top)
@@ -619,7 +627,6 @@ static int run_screen(struct top *top)
     top->signals = raft_process_catch(signals, &former);
 
     if (open_screen(top)) {
-        top->needs.replay = true;
         run_loop(top);
         top_screen_close(&top->screen);
         if (top->exit_code == EXIT_DONE && top->live) {

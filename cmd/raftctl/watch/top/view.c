@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "top/panes.h"
 #include "top/scenes.h"
+#include "top/words.h"
 
 /* Draws the panes, moved down by some rows. */
 static void draw_panes(const struct top_model *model, struct top_frame *frame,
@@ -197,8 +198,11 @@ void top_view_draw(const struct top_model *model, struct top_frame *frame, int w
     } else if (model->mode == TOP_MODE_HELP) {
         draw_page(model, frame, "Keys and their commands", top_page_help);
     } else if (model->mode == TOP_MODE_INSPECT) {
-        snprintf(title, sizeof title, "n%u of %s  (Left, Right: another node)", model->selected,
-                 model->name);
+        char clock[32];
+        top_words_clock(model, model->real, false, clock, sizeof clock);
+        snprintf(title, sizeof title, "n%u %s %s  (Left, Right: another node)", model->selected,
+                 model->moment != nullptr ? "in the past, at" : "of",
+                 model->moment != nullptr ? clock : model->name);
         draw_page(model, frame, title, top_page_node);
     } else if (model->mode == TOP_MODE_MORE) {
         draw_page(model, frame, "Links, votes, checks and messages", draw_more);

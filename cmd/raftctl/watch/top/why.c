@@ -19,7 +19,7 @@
 /* Otherwise the logs were read at different times. */
 static bool has_logs_of_one_moment(const struct top_model *model)
 {
-    return model->view.frozen || model->past.moment != nullptr;
+    return model->view.frozen || model->moment != nullptr;
 }
 
 static void set_text(struct top_why *why, uint8_t colour, const char *text, const char *more)
@@ -132,7 +132,7 @@ static void name_stale(const struct raft_view *view, struct top_why *why)
 static void name_former_leader(const struct top_model *model, struct top_why *why)
 {
     const struct raft_failover *last = raft_failovers_present(&model->timeline.failovers);
-    if (last == nullptr || last->cause != RAFT_FAILOVER_CUT_OFF || model->past.moment != nullptr) {
+    if (last == nullptr || last->cause != RAFT_FAILOVER_CUT_OFF || model->moment != nullptr) {
         return;
     }
 
@@ -304,7 +304,8 @@ static bool explain_stall(const struct top_model *model, struct top_why *why)
     const struct raft_outage_list list = raft_timeline_outages(&model->timeline, &model->view);
     const struct raft_outage *present = raft_outage_find_present(&list);
     if (present == nullptr || !present->cause.is_stall ||
-        present->cause.leader != model->view.leader || model->view.frozen) {
+        present->cause.leader != model->view.leader || model->view.frozen ||
+        model->moment != nullptr) {
         return false;
     }
 
@@ -416,10 +417,10 @@ static void explain_moment(const struct top_model *model, struct top_why *why)
     }
 
     why->style = TOP_YELLOW | TOP_BOLD;
-    raft_moment_describe(model->past.moment, why->text, sizeof why->text);
+    raft_moment_describe(model->moment, why->text, sizeof why->text);
 
     /* Most moments name their leader themselves. */
-    bool names_leader = model->past.moment->kind != RAFT_MOMENT_FAULT && state.style == TOP_BOLD;
+    bool names_leader = model->moment->kind != RAFT_MOMENT_FAULT && state.style == TOP_BOLD;
     raft_text_format(why->more, sizeof why->more, "%s %s",
                      names_leader && view->leader != 0 ? "" : state.text, state.more);
 }
@@ -429,7 +430,7 @@ void top_why_find(const struct top_model *model, struct top_why *why)
     const struct raft_view *view = &model->view;
     *why = (struct top_why){.text = ""};
 
-    if (model->past.moment != nullptr) {
+    if (model->moment != nullptr) {
         explain_moment(model, why);
         return;
     }

@@ -30,8 +30,9 @@ raft_describe_function raft_describe_write, raft_describe_misfit, raft_describe_
 #define WHY(...) raft_text_append(out->why.text, sizeof out->why.text, __VA_ARGS__)
 
 /* The same two texts, for the sentences of narrator/say.h. */
-#define SAID   RAFT_SPEECH(out->text)
-#define REASON RAFT_SPEECH(out->why.text)
+#define SAID    RAFT_SPEECH(out->text)
+#define REASON  RAFT_SPEECH(out->why.text)
+#define TELLING ((struct raft_telling){SAID, REASON})
 
 static inline struct raft_subject raft_describe_subject(const struct raft_scene_group *group)
 {

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * Writes the sentences for the steps of a recording that are about elections (describe.h). A "step"
- * is one or more facts of the same kind, in recording->facts; a "fact" is one act of a node
- * (fact.h). recording->past is the state of all nodes after the step. SAY appends to the sentence
- * about what has happened, and WHY to its explanation.
+ * Gives the narrator the facts of the steps that are about elections (describe.h). A "step" is one
+ * or more facts of the same kind, in recording->facts; a "fact" is one act of a node (fact.h).
+ * recording->past is the state of all nodes after the step.
  */
 #include <inttypes.h>
 
@@ -18,103 +17,70 @@ static bool is_refused_for(const struct raft_fact *fact, enum raft_vote_reason r
     return fact->refusal == 1 + (uint64_t)reason;
 }
 
-/* Explains a timeout. The rival is the node whose timer would have ended next. It is mentioned only
- * if both nodes were on one side of the network, and this side had no leader. */
-static void explain_timer(const struct raft_recording *recording, struct raft_describe *out)
+/* The rival is the node whose timer would have ended next. It is mentioned only if both nodes were
+ * on one side of the network, and this side had no leader. */
+static bool is_race(const struct raft_recording *recording, const struct raft_fact *fact)
 {
-    const struct raft_fact *fact = &recording->facts.list[0];
-    const struct raft_scene_node *rival = raft_scene_find(&recording->past, fact->peer);
-
-    bool is_race =
-        rival != nullptr && rival->side == raft_scene_find(&recording->past, fact->node)->side;
-    for (uint32_t i = 0; i < recording->past.count && is_race; i++) {
-        const struct raft_scene_node *node = &recording->past.nodes[i];
-        is_race = node->role != RAFT_SCENE_LEADER || node->side != rival->side;
+    const struct raft_scene *scene = &recording->past;
+    const struct raft_scene_node *rival = raft_scene_find(scene, fact->peer);
+    if (fact->cause != RAFT_TRIGGER_TIMEOUT || fact->earlier_candidate != 0 || rival == nullptr) {
+        return false;
     }
 
-    if (fact->silence_ms > 0) {
-        WHY("Its timer expired %" PRIu64 " ms after the last heartbeat. ", fact->silence_ms);
+    bool has_leader = false;
+    for (const struct raft_scene_node *node = scene->nodes; node < scene->nodes + scene->count;
+         node++) {
+        has_leader |= node->role == RAFT_SCENE_LEADER && node->side == rival->side;
     }
-
-    if (fact->earlier_candidate != 0) {
-        WHY("It had timed out before n%" PRIu64 " asked. ", fact->earlier_candidate);
-    } else if (is_race) {
-        /* Notes what the explanation claims, and about which node. */
-        out->why.claim = RAFT_CLAIM_RACE;
-        out->why.places = raft_describe_bit(recording, fact->peer);
-        WHY("The timer of n%u had %" PRIu64 " ms left. ", fact->peer, fact->rival_left_ms);
-    }
+    return !has_leader && rival->side == raft_scene_find(scene, fact->node)->side;
 }
 
 void raft_describe_ask(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    struct raft_scene_group group = raft_describe_nodes(recording);
-    const struct raft_said_request request = {fact->is_pre, fact->cause == RAFT_TRIGGER_TIMEOUT,
-                                              fact->term};
-    raft_say_request(SAID, raft_describe_subject(&group), request);
+    struct raft_said_request request = {
+        .is_pre = fact->is_pre,
+        .follows_pre_vote = fact->follows_pre_vote,
+        .is_simulated = recording->is_simulated,
+        .term = fact->term,
+        .trigger = {.kind = fact->cause, .leader = fact->peer, .silence_ms = fact->silence_ms},
+        .earlier_candidate = (raft_id)fact->earlier_candidate};
 
-    if (fact->cause == RAFT_TRIGGER_TIMEOUT && recording->facts.count == 1) {
-        explain_timer(recording, out);
-    } else if (fact->cause == RAFT_TRIGGER_COMMAND) {
-        WHY("%s made the election timer expire early. ",
-            recording->is_simulated ? "The simulator" : "The command raftctl campaign");
-    } else if (fact->cause == RAFT_TRIGGER_TRANSFER) {
-        WHY("n%u has asked it to take over. ", fact->peer);
-    } else if (fact->cause == RAFT_TRIGGER_PORT_CLOSED) {
-        WHY("The port of leader n%u is closed, so there is no need to wait for the timeout. ",
-            fact->peer);
-    } else if (fact->follows_pre_vote) {
-        WHY("A majority has said yes in the pre-vote. ");
+    if (recording->facts.count == 1 && is_race(recording, fact)) {
+        request.trigger.next = fact->peer;
+        request.trigger.next_ms = fact->rival_left_ms;
+        out->why.claim = RAFT_CLAIM_RACE;
+        out->why.places = raft_describe_bit(recording, fact->peer);
     }
-
-    raft_say_why_request(REASON, fact->is_pre);
 
     /* The number of votes is sure only with one set of voters that the candidate uses too. */
-    if (!fact->is_pre && !recording->past.hides_majorities && !fact->has_other_members) {
-        WHY(" It needs %u of %u votes.", raft_scene_quorum(&recording->past),
-            raft_scene_voters(&recording->past));
-    }
-}
-
-/* Adds nothing for a user's program, which reports no reason for a refusal. */
-static void explain_refusal(const struct raft_fact *fact, bool is_one, struct raft_describe *out)
-{
-    bool is_voted = is_refused_for(fact, RAFT_VOTE_REASON_VOTED);
-    if (is_voted && fact->voted_for == 0 && !fact->is_pre) {
-        return;
+    if (!recording->past.hides_majorities && !fact->has_other_members) {
+        request.voters = raft_scene_voters(&recording->past);
     }
 
-    const struct raft_said_refusal refusal = {.reason = (enum raft_vote_reason)(fact->refusal - 1),
-                                              .candidate = fact->peer,
-                                              .is_pre = fact->is_pre,
-                                              .voted_for = is_voted ? fact->voted_for : 0,
-                                              .is_own_vote =
-                                                  is_one && fact->voted_for == fact->node};
-    raft_say_why_refused(REASON, is_one, refusal);
+    struct raft_scene_group group = raft_describe_nodes(recording);
+    raft_say_request(TELLING, raft_describe_subject(&group), &request);
 }
 
-/* Gives the reason that the voters have reported, if they have refused. */
+/* Adds nothing for a yes, or for a user's program, which reports no reason for a refusal. */
 static void explain_reason(const struct raft_recording *recording, bool is_one,
                            struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-
-    /* These details differ between voters, so they are given only for a single one. */
-    if (is_refused_for(fact, RAFT_VOTE_REASON_LEADER) && is_one) {
-        if (raft_scene_find(&recording->past, fact->node)->role == RAFT_SCENE_LEADER) {
-            WHY("It is a leader itself.");
-            return;
-        }
-        if (fact->leader_heard > 0) { /* It is 1 + the milliseconds. */
-            WHY("It heard from its leader %" PRIu64 " ms ago.", fact->leader_heard - 1);
-            return;
-        }
+    bool is_voted = is_refused_for(fact, RAFT_VOTE_REASON_VOTED);
+    if (fact->refusal == 0 || (is_voted && fact->voted_for == 0 && !fact->is_pre)) {
+        return;
     }
 
-    if (fact->refusal != 0) {
-        explain_refusal(fact, is_one, out);
-    }
+    const struct raft_said_refusal refusal = {
+        .reason = (enum raft_vote_reason)(fact->refusal - 1),
+        .candidate = fact->peer,
+        .is_pre = fact->is_pre,
+        .voted_for = is_voted ? fact->voted_for : 0,
+        .is_own_vote = is_one && fact->voted_for == fact->node,
+        .leads = raft_scene_find(&recording->past, fact->node)->role == RAFT_SCENE_LEADER,
+        .heard = fact->leader_heard};
+    raft_say_why_refused(REASON, is_one, refusal);
 }
 
 /* Gives the most exact reason that is known for an answer. */
@@ -122,10 +88,6 @@ static void explain_answer(const struct raft_recording *recording, bool is_one,
                            struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    if (fact->refusal == 0 && fact->is_pre) {
-        WHY("These answers are not votes, and promise nothing.");
-        return;
-    }
 
     /* `logs` shares a union with `voted_for`, so it is not valid after a refusal for VOTED. */
     if (is_refused_for(fact, RAFT_VOTE_REASON_VOTED) || fact->logs == RAFT_LOGS_UNKNOWN) {
@@ -133,7 +95,7 @@ static void explain_answer(const struct raft_recording *recording, bool is_one,
         return;
     }
 
-    if (fact->refusal != 0 && !is_refused_for(fact, RAFT_VOTE_REASON_LOG)) {
+    if (!is_refused_for(fact, RAFT_VOTE_REASON_LOG)) {
         explain_reason(recording, is_one, out);
     }
 
@@ -152,8 +114,7 @@ static void explain_disks(const struct raft_recording *recording, uint64_t voter
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_recording_info *info = &recording->infos[i];
         if (info->disk != nullptr && (voters & raft_describe_bit(recording, info->id)) != 0) {
-            WHY("%sThe disk of n%u %s. Its vote is sent only after it is stored.",
-                out->why.text[0] != '\0' ? " " : "", info->id, info->disk);
+            raft_say_unsent_vote(REASON, info->id, info->disk);
         }
     }
 }
@@ -163,59 +124,43 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group voters = raft_describe_nodes(recording);
-    bool is_vote = fact->refusal == 0 && !fact->is_pre;
-
-    /* Only a vote binds its voter to a term. */
     const struct raft_said_answer answer = {fact->peer, fact->is_pre, fact->refusal == 0,
-                                            is_vote ? fact->term : 0};
-    raft_say_answer(SAID, raft_describe_subject(&voters), answer);
+                                            fact->term};
+    raft_say_answer(TELLING, raft_describe_subject(&voters), answer);
 
-    explain_answer(recording, voters.count == 1, out);
-    if (is_vote) {
+    if (!answer.is_granted || !answer.is_pre) {
+        explain_answer(recording, voters.count == 1, out);
+    }
+    if (answer.is_granted && !answer.is_pre) {
         explain_disks(recording, voters.places, out);
     }
 }
 
 void raft_describe_split(const struct raft_recording *recording, struct raft_describe *out)
 {
-    const struct raft_scene *scene = &recording->past;
-    raft_term term = recording->facts.list[0].term;
-    struct raft_said_tally list[RAFT_NODES_MAX];
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < scene->count; i++) {
-        const struct raft_scene_node *candidate = &scene->nodes[i];
-        uint32_t votes = 0;
-        for (uint32_t j = 0; j < scene->count; j++) {
-            const struct raft_scene_node *voter = &scene->nodes[j];
-            if (voter->votes && voter->term == term && voter->vote == candidate->id) {
-                votes++;
-            }
-        }
-        if (votes > 0) {
-            list[count++] = (struct raft_said_tally){candidate->id, votes};
-        }
+    const struct raft_recording_facts *facts = &recording->facts;
+    struct raft_candidate_votes list[RAFT_FACTS_MAX];
+    for (uint32_t i = 0; i < facts->count; i++) {
+        list[i] =
+            (struct raft_candidate_votes){facts->list[i].peer, (uint32_t)facts->list[i].votes};
     }
 
-    raft_say_split(SAID, term, list, count, raft_scene_quorum(scene));
-    if (raft_scene_is_own(&scene->nodes[0])) {
-        raft_say_retry(REASON);
-        raft_say_why_retry(REASON);
+    raft_say_split(SAID, facts->list[0].term, list, facts->count,
+                   raft_scene_quorum(&recording->past));
+    if (raft_scene_is_own(&recording->past.nodes[0])) {
+        raft_say_retry(REASON, true);
     }
 }
 
 void raft_describe_won(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    raft_say_win(SAID, fact->node, fact->term, fact->is_unelected);
-    if (fact->is_unelected) {
-        raft_say_unelected(REASON);
-    }
 
-    /* A joint configuration has no single majority, and 0 votes means that they were not read. */
-    if (!recording->past.hides_majorities && fact->votes != 0) {
-        raft_say_why_won(REASON, fact->votes, fact->voters, false);
-    }
+    /* A joint configuration has no single majority. */
+    uint32_t votes = recording->past.hides_majorities ? 0 : (uint32_t)fact->votes;
+    raft_say_win(
+        TELLING, fact->node,
+        (struct raft_said_win){fact->is_unelected, fact->term, votes, (uint32_t)fact->voters});
 }
 
 void raft_describe_leave(const struct raft_recording *recording, struct raft_describe *out)

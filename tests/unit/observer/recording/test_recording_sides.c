@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The sides of a recording when a node is added during a partition.
+ * The sides of a recording, and the campaigns that they make futile.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -51,10 +51,52 @@ static void a_node_on_no_side_connects_the_sides(void **state)
     assert_false(stays_split(false));
 }
 
+/* n1 campaigns in four terms. Writes a digit for the repetition of each step. */
+static void campaign(uint8_t side_of_n2, char marks[8])
+{
+    struct raft_recording *recording = raft_recording_create(false);
+    struct raft_shm_event fault = {.type = RAFT_SHM_EVENT_FAULT, .fault.id = 1, .fault.is_made = 1};
+    fault.data.network = (struct raft_sides){
+        .count = 2, .nodes_count = 3, .ids = {1, 2, 3}, .sides = {0, side_of_n2, 1}};
+    fault.data.nodes = fault.data.network;
+    for (raft_id id = 1; id <= 3; id++) {
+        start(recording, id, 1);
+    }
+    raft_recording_event(recording, &fault, 2);
+
+    for (raft_term term = 2; term <= 5; term++) {
+        const struct raft_shm_event ask = {
+            .type = RAFT_SHM_EVENT_TRACE,
+            .node = 1,
+            .trace = {.code = RAFT_TRACE_ELECTION_STARTED, .term = term}};
+        raft_recording_event(recording, &ask, term);
+    }
+    raft_recording_end(recording, 6);
+
+    for (size_t i = 0; i < recording->count; i++) {
+        const struct raft_recording_change *change = &recording->changes[i];
+        if (change->kind == RAFT_RECORDING_SENTENCE && change->sentence.fact == RAFT_FACT_ASK) {
+            *marks++ = (char)('0' + change->sentence.repetition);
+        }
+    }
+    *marks = '\0';
+    raft_recording_free(&recording);
+}
+
+static void only_a_node_without_a_majority_repeats_itself(void **)
+{
+    char marks[8];
+    campaign(1, marks);
+    assert_string_equal(marks, "0122");
+    campaign(0, marks);
+    assert_string_equal(marks, "0000");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_on_no_side_connects_the_sides),
+        cmocka_unit_test(only_a_node_without_a_majority_repeats_itself),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

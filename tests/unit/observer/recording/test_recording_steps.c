@@ -381,7 +381,7 @@ static void a_voter_that_has_lost_its_data_was_a_voter_at_the_beginning(void **s
     raft_shm_set_members(&adopted, &view.config);
     (void)raft_shm_event_write(shm, 0, &adopted);
     raft_recording_table_read(&table, &view, true);
-    assert_has(table.recording, "\"members\",[1,2,4],[3]]");
+    assert_has(table.recording, "\"members\",[1,2,4],[3],2]");
 }
 
 static void a_message_to_a_node_that_is_down_is_lost(void **state)

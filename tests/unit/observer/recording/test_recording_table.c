@@ -433,7 +433,7 @@ static void the_first_members_are_found_by_undoing_the_changes(void **state)
                   .member_was = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING,
                   .member_now = RAFT_MEMBER_VOTER});
     expect("3 nodes start with empty logs.");
-    assert_true(has_json("\"members\",[1,2],[]]"));
+    assert_true(has_json("\"members\",[1,2],[],2]"));
     view.leader = 4;
     view.config_index = 6;
     raft_recording_table_read(&table, &view, true);

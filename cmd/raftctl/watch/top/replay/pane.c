@@ -222,7 +222,7 @@ static void draw_present(const struct top_model *model, struct top_frame *frame,
                         &ring);
 
     bool has_held = is_frozen && model->details.held_count > 0;
-    const char *title = model->past.moment != nullptr ? "Then" : "Now";
+    const char *title = model->moment != nullptr ? "Then" : "Now";
     top_pane_border(frame, box, has_held ? "Now, with the held messages" : title, false);
     if (has_held && (model->details.held_more > 0 || ring.arrows_count == TOP_RING_ARROWS_MAX)) {
         top_pane_note(frame, box, false, "not all are drawn");
@@ -287,7 +287,7 @@ static void draw_replay(const struct top_model *model, struct top_frame *frame,
         draw_footer(frame, box, "some messages were not recorded", legend);
     } else {
         draw_footer(frame, box, legend,
-                    model->past.moment != nullptr ? "a: play  < >: step" : "< >: step  Esc: end");
+                    model->moment != nullptr ? "a: play  < >: step" : "< >: step  Esc: end");
     }
 }
 

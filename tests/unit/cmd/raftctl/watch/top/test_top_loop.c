@@ -192,7 +192,7 @@ static void expect_run_of(struct raft_top_options options, const struct happenin
 }
 
 #define HAPPENINGS(...) ((const struct happening[]){__VA_ARGS__})
-#define FIRST_FRAME     "0 read, 0 draw, "
+#define FIRST_FRAME     "0 read, 0 draw, 0 read, 0 draw, " /* without the moments, and with them */
 
 static const struct raft_top_options usual;
 

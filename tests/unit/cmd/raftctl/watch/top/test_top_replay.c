@@ -15,6 +15,7 @@ static struct raft_script *const script = &tf_model.replay.script;
 static struct raft_recording *recording;
 static uint64_t now;
 static uint64_t records[RAFT_NODES_MAX];
+static struct raft_contest contests[11]; /* that `trace --election` finds for each term */
 
 static void feed(struct raft_shm_event event)
 {
@@ -23,8 +24,11 @@ static void feed(struct raft_shm_event event)
     event.time = (now - (TF_NOW - 20 * TF_SECOND)) / 1000;
     top_model_event(&tf_model, &event);
     raft_moments_event(moments, recording, &event);
-    raft_recording_event(recording, &event, now);
     raft_moments_update(moments, recording);
+
+    for (raft_term term = 0; term < sizeof contests / sizeof contests[0]; term++) {
+        raft_elections_select(&recording->elections, &recording->reading, term, &contests[term]);
+    }
 }
 
 static void record(raft_id id, struct raft_shm_message one)
@@ -164,6 +168,7 @@ static void begin(void)
     tf_begin(5);
     now = TF_NOW - 20 * TF_SECOND;
     memset(records, 0, sizeof records);
+    memset(contests, 0, sizeof contests);
     recording = raft_recording_create(false);
     recording->members = tf_model.view.config;
     tf_model.past.table.recording = recording;
@@ -291,16 +296,16 @@ static void a_split_vote_shows_all_its_terms(void **)
     win(9);
     compare_steps("top_replay_split", 120, 40);
 
-    const struct raft_election election = raft_moments_election(moments, 8);
+    const struct raft_contest election = contests[8];
     assert_true(election.leader == 1 && election.first_term == 8 && election.term == 9);
-    assert_int_equal(raft_moments_election(moments, 10).begin, 0);
+    assert_int_equal(contests[10].begin, 0);
 }
 
 static void an_election_that_a_fault_divides_is_traced_whole(void **)
 {
     split_the_vote();
     uint64_t begun = moments->open->begin;
-    assert_int_equal(raft_moments_election(moments, 0).won, 0);
+    assert_int_equal(contests[0].won, 0);
 
     command();
     start(3);
@@ -310,7 +315,7 @@ static void an_election_that_a_fault_divides_is_traced_whole(void **)
     expect_moments(
         START
         "n3 is killed.|n2 and n5 campaign.|n3 starts.|n1 wins term 9.|n4 asks for pre-votes.|");
-    assert_int_equal(raft_moments_election(moments, 0).begin, begun);
+    assert_int_equal(contests[0].begin, begun);
 }
 
 static void a_frozen_split_vote_is_replayed_before_anybody_wins(void **)
@@ -388,6 +393,17 @@ static void the_state_of_a_node_is_explained(void **)
     elect_plainly();
     tf_type("2\n");
     tf_expect(80, 24, "follower: It copies the leader's log", true);
+}
+
+static void a_node_is_explained_as_it_was_at_the_moment(void **)
+{
+    elect_plainly();
+    tf_type("3[[[\n");
+    tf_expect(80, 24, "n3 in the past, at 12:04:11", true);
+    tf_expect(80, 24, "leader: It takes all writes", true);
+
+    expect_nothing(TOP_KEY_ESCAPE);
+    tf_expect(80, 24, " 1 of 3 ", true);
 }
 
 static void a_repair_is_folded_into_the_start(void **)
@@ -595,6 +611,7 @@ int main(void)
         cmocka_unit_test(the_keys_for_votes_and_replays_jump_into_the_list),
         cmocka_unit_test(one_command_makes_one_moment),
         cmocka_unit_test(the_state_of_a_node_is_explained),
+        cmocka_unit_test(a_node_is_explained_as_it_was_at_the_moment),
         cmocka_unit_test(a_repair_is_folded_into_the_start),
         cmocka_unit_test(the_past_names_the_kind_of_a_fault_as_the_present_does),
         cmocka_unit_test(a_busy_log_has_a_lower_bound_in_the_past),
