@@ -36,8 +36,12 @@ static bool is_in_vain(const struct raft_recording *recording)
 }
 
 static bool gives_new_chance(const struct raft_recording_attempts *attempts,
-                             enum raft_fact_kind kind)
+                             const struct raft_fact *fact)
 {
+    enum raft_fact_kind kind = fact->kind;
+    if (kind == RAFT_FACT_ASK) {
+        return fact->cause == RAFT_TRIGGER_COMMAND; /* The user wants to see this attempt. */
+    }
     if (kind == RAFT_FACT_WON) {
         return (attempts->tried[0] | attempts->tried[1]) != 0;
     }
@@ -50,7 +54,7 @@ enum raft_recording_repetition raft_recording_note_attempt(struct raft_recording
 {
     struct raft_recording_attempts *attempts = &recording->attempts;
     const struct raft_fact *fact = &recording->facts.list[0];
-    if (gives_new_chance(attempts, fact->kind)) {
+    if (gives_new_chance(attempts, fact)) {
         *attempts = (struct raft_recording_attempts){};
     }
 

@@ -118,11 +118,6 @@ async function writeTo(node) {
   drawMarks();
 }
 
-function timeOut(node) {
-  tellAgain(live.steps);
-  act("timeout", { node });
-}
-
 function askForSide(chosen) {
   const boxes = () => [...$("boxes").querySelectorAll("input")];
   $("boxes").replaceChildren();
@@ -178,7 +173,7 @@ function describeButtons() {
       ["Partition", () => askForSide(node), nodes.length > 1], ["Heal", sendOnce("heal")]],
     [isUp || isPaused ? toggle("Kill", send("kill", { node })) : toggle("Start", send("start", { node })),
       isPaused ? toggle("Resume", send("resume", { node })) : toggle("Pause", send("pause", { node }), isUp),
-      canFreeze && ["Campaign", () => timeOut(node), isUp && !leads && canManage], canWrite && ["Write to", () => writeTo(node), isUp],
+      canFreeze && ["Campaign", () => act("timeout", { node }), isUp && !leads && canManage], canWrite && ["Write to", () => writeTo(node), isUp],
       ["Isolate", sendOnce("isolate", { node }), nodes.length > 1]],
     [["Deliver", "deliver"], ["Drop", "drop"], ["Copy", "copy"]].map(([text, word]) => canFreeze && [text, sendOnce(word, { message }), message !== ""]),
   ].map((group) => group.filter(Boolean));
