@@ -155,12 +155,12 @@
       $("stage").innerHTML = picture(readRecording({ nodes: ["n1", "n2", "n3"], quorum: 2, events: [...start, ...events] }), at, 900, 400);
       return [...$("stage").querySelectorAll(selector)].map((one) => one.textContent || one.tagName).join();
     };
-    const asks = [...[2, 3].map((to) => [1, "send", to, 1, to, 2, { text: "vote?" }]), [1, "say", "asks"]];
+    const asks = (...blocked) => [...[2, 3].map((to) => [1, "send", to, 1, to, 2, { text: "vote?" }, blocked.includes(to)]), [1, "say", "asks"]];
     const messages = (...events) => draw(events, ".lost, [data-message]");
-    check("messages at a cut", messages([1, "sides", [[1], [2, 3]]], ...asks), "vote?lost: to n2 n3");
-    check("a message to a dead node", messages([1, "node", 3, "down", 1, 0], ...asks), "vote?lost: to n3,vote?");
-    check("a dropped message and an unseen one", messages(...asks, [2, "lost", 2], [2, "unseen", 3], [2, "say", ""]), "vote?lost: to n2,vote?");
-    check("a message that passes after a heal", messages([1, "sides", [[1], [2, 3]]], ...asks, [2, "got", 2], [2, "say", ""]), "vote?lost: to n3,vote?");
+    check("messages at a cut", messages([1, "sides", [[1], [2, 3]]], ...asks(2, 3)), "vote?lost: to n2 n3");
+    check("a message to a dead node", messages([1, "node", 3, "down", 1, 0], ...asks(3)), "vote?lost: to n3,vote?");
+    check("a dropped message and an unseen one", messages(...asks(), [2, "lost", 2], [2, "unseen", 3], [2, "say", ""]), "vote?lost: to n2,vote?");
+    check("a message that passes after a heal", messages([1, "sides", [[1], [2, 3]]], ...asks(2, 3), [2, "got", 2], [2, "say", ""]), "vote?lost: to n3,vote?");
     const wins = [[1, "node", 1, "candidate", 2, 1], [1, "node", 1, "leader", 2, 1], [1, "say", "wins"], [1, "fact", "broken", 0, 0], [1, "say", "1 of 3"]];
     check("the vote that a false leader lacks", draw(wins, "circle[stroke-dasharray]", 2), "circle");
     check("the client of a write", draw([[1, "fact", "write", 1, 0, true], [1, "say", "writes"]], ".client"), "writeclient");

@@ -63,6 +63,7 @@ static void campaign(uint8_t side_of_n2, char marks[8])
         start(recording, id, 1);
     }
     raft_recording_event(recording, &fault, 2);
+    assert_int_equal(raft_scene_is_blocked(&recording->present, 1, 2), side_of_n2 != 0);
 
     for (raft_term term = 2; term <= 5; term++) {
         const struct raft_shm_event ask = {
