@@ -3,7 +3,7 @@
 acknowledgement. TIME in the body is replaced, so that each write changes the value.
 
 A server may hold a request back while it has no leader, and retry it after a random pause. The short timeout keeps that
-pause out of the measurement.
+pause out of the measurement. A second writer is patient, because on a busy machine every write may take longer.
 """
 import contextlib
 import http.client
@@ -15,9 +15,9 @@ import time
 urls, method, path, body, *headers = sys.argv[1:]
 
 
-def write_to(url):
+def write_to(url, timeout):
     while True:
-        connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=0.2)
+        connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=timeout)
         with contextlib.suppress(http.client.HTTPException, OSError), contextlib.closing(connection):
             connection.request(method, path, body.replace("TIME", str(time.time())), dict(one.split("=", 1) for one in headers))
             if connection.getresponse().status in (200, 204):
@@ -26,4 +26,5 @@ def write_to(url):
 
 
 for server in urls.split(","):
-    threading.Thread(target=write_to, args=[server]).start()
+    for seconds in (0.2, 10):
+        threading.Thread(target=write_to, args=[server, seconds]).start()
