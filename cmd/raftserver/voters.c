@@ -13,13 +13,16 @@
  * (supervisor/server_members.h). If the recipe has the field `removed`, no node can leave and
  * return. The voters are then "stored": cluster.json stands in for a list that is missing.
  */
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "notes/probed.h"
 #include "probes.h"
 #include "raft/config.h"
 #include "raft/known.h"
@@ -191,9 +194,45 @@ const char *voters_find_doubt(void)
     return is_wrong && source->voters.count > 0 && !source->voters.may_be_nodes ? text : nullptr;
 }
 
+/* Waits for a list that the leader has read after the end of this node's program. Returns false
+ * unless that list omits the node. */
+static bool is_omitted_by_leader(void)
+{
+    enum { APPLY_MS = 250, PATIENCE_MS = 5000, POLL_MS = 20 };
+    static struct raft_view view;
+    struct raft_note_probed note;
+
+    /* The leader may apply a removal a moment later than the removed node. */
+    uint64_t since_ms = raft_clock_ms() + APPLY_MS;
+    while (raft_clock_ms() < since_ms + PATIENCE_MS) {
+        raft_view_read(adapter.shm, &view);
+        const struct raft_view_node *leader = raft_view_find(&view, view.leader);
+        if (leader == nullptr || leader->id == adapter.common.id || adapter_is_frozen()) {
+            return false;
+        }
+
+        if (raft_note_probed_read(adapter.shm, leader->slot, &note) && note.listed_ms >= since_ms) {
+            return note.listed.count > 0 && !note.has_outside_voters &&
+                   raft_config_flags(&note.listed, adapter.common.id) == 0;
+        }
+        (void)poll(nullptr, 0, POLL_MS); /* A probe's list causes no event. */
+    }
+    return false;
+}
+
 bool voters_was_removed(const char *output)
 {
-    return voters_are_stored() && probes_match(probes.recipe.removed, output);
+    if (!voters_are_stored()) {
+        return false;
+    }
+
+    if (probes_match(probes.recipe.removed, output)) {
+        return true;
+    }
+
+    /* The user may have sent the log elsewhere. A node that was never added is in no list. */
+    const struct raft_spec_node *own = raft_spec_find(&server.parts->spec, adapter.common.id);
+    return own != nullptr && own->member != RAFT_SPEC_NEW && is_omitted_by_leader();
 }
 
 bool voters_has_left(void)

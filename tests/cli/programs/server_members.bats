@@ -54,6 +54,15 @@ own_members() { raftctl member ls | awk 'NR > 2 { print $1 "=" $2 }' | tr -d , |
   slay "$proxy"
 }
 
+@test "etcd: the exit of a removed member is no crash, even if its log is in a file" {
+  cluster_up 2 --like etcd -- --logger zap --log-outputs etcd.log
+  node=$(raftctl status follower -o id)
+  raftctl member remove "$node" --yes
+  raftctl wait event "$node has left" --after 0
+  run -0 raftctl events
+  refute_output --partial '(unexpected)'
+}
+
 @test "etcd: a replacement of a lost disk continues after kill -9 of the command and down" {
   cluster_up 3 --like etcd
   must_put colour blue

@@ -141,6 +141,7 @@ class Drill:
     def remove(self):
         ctl("member", "remove", nodes("leader")[0], "--yes", *PATIENCE)
         self.voters -= 1
+        assert "(unexpected)" not in ctl("events").rpartition("member remove")[2], "the removed server counts as crashed"
 
     def promote(self):
         before = self.witness.voters()
