@@ -162,6 +162,7 @@ void probes_write_note(void)
 
     identity_add_to_note(&note);
     members_add_to_note(&note);
+    replicas_add_to_note(&note);
     add_after_start(&note);
 
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {

@@ -94,6 +94,7 @@ raft_id note_find_hidden_leader(const struct raft_probe_caller *caller);
 /* Call it after each answer to a probe. Publishes a verdict if the node's state differs. */
 void replicas_compare(void);
 bool replicas_has_compared(void);
+void replicas_add_to_note(struct raft_note_probed *note);
 /* Returns why the states are not compared; nullptr = they are. */
 const char *replicas_explain_limit(const char *without_digest);
 

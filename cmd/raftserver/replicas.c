@@ -10,7 +10,9 @@
 #include "probe/states.h"
 #include "probes.h"
 
-static bool has_compared; /* a digest was equal to that of another node */
+static bool has_compared;  /* a digest was equal to that of another node */
+static uint64_t digest_ms; /* These two are for the note (notes/probed.h). */
+static raft_index compared;
 
 /* Returns zeros if no note has a state of this index. */
 static struct raft_probe_state read_first(raft_index applied)
@@ -53,6 +55,11 @@ static void report_difference(const struct raft_probe_state *first,
 /* Each response repeats the comparison, so two nodes that write a note at once still meet. */
 void replicas_compare(void)
 {
+    if (raft_recipe_has_digest(&probes.recipe)) {
+        digest_ms = probes_find_read_time(RAFT_RECIPE_DIGEST);
+    }
+    compared = 0;
+
     struct raft_probe_state own;
     if (raft_spec_is_connected(probes.reading.spec) ||
         !raft_probe_read_state(&probes.reading, (uint64_t)getpid(), &own)) {
@@ -65,6 +72,7 @@ void replicas_compare(void)
         return;
     }
 
+    compared = own.applied;
     enum raft_probe_match match = raft_probe_match_states(&first, &own);
     if (match == RAFT_PROBE_DIFFERENT) {
         report_difference(&first, &own);
@@ -85,6 +93,12 @@ const char *replicas_explain_limit(const char *without_digest)
         return "a remote node may be restored without being noticed";
     }
     return has_digest ? nullptr : "the nodes were not asked for their hashes; run raftctl check";
+}
+
+void replicas_add_to_note(struct raft_note_probed *note)
+{
+    note->digest_ms = digest_ms;
+    note->compared = compared;
 }
 
 bool replicas_has_compared(void)

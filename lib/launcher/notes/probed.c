@@ -19,6 +19,8 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_probed, trouble, "trouble")},
     {RAFT_NOTE_KEY(raft_note_probed, ailment, "ailment"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, led_until, "led_until"), .is_optional = true},
+    {RAFT_NOTE_KEY(raft_note_probed, digest_ms, "digest_ms"), .is_optional = true},
+    {RAFT_NOTE_KEY(raft_note_probed, compared, "compared"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, may_repeat_terms, "may_repeat_terms"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, process, "process"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, unfinished, "unfinished"), .is_optional = true},

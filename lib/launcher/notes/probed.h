@@ -56,6 +56,9 @@ struct raft_note_probed {
     /* The cluster time of its last answer, if it led then and the next one is overdue; else 0. */
     raft_time led_until;
 
+    uint64_t digest_ms;  /* raft_clock_ms() of the last request for the digest that has a result */
+    raft_index compared; /* the applied index of that digest, if it has been compared; else 0 */
+
     bool may_repeat_terms; /* the recipe has the rule `new_group` */
 
     /* The progress of `after_start`. A note outlasts the process that has written it. */

@@ -195,6 +195,12 @@ void raft_missed_warn(struct raft_supervisor *supervisor, const char *text)
 void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct raft_fault *fault,
                                const raft_id ids[RAFT_NODES_MAX])
 {
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        if (supervisor->checked_faults[i] == fault->id) {
+            return;
+        }
+    }
+
     const struct raft_shm *shm = supervisor->shm;
     struct raft_fault_clients clients;
     raft_shm_clients_read(shm, &clients);
@@ -267,6 +273,25 @@ void raft_missed_nodes_check(struct raft_supervisor *supervisor)
         if (is_new && raft_missed_by_break(supervisor->shm, breaks->ids, breakpoint, text)) {
             supervisor->warned_breaks[i] = breakpoint->id;
             raft_missed_warn(supervisor, text);
+        }
+    }
+}
+
+void raft_missed_begin_test(struct raft_supervisor *supervisor)
+{
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        supervisor->inherited_faults[i] = supervisor->faults.list[i].id;
+    }
+}
+
+void raft_missed_end_test(struct raft_supervisor *supervisor)
+{
+    const struct raft_faults *faults = &supervisor->faults;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &faults->list[i];
+        if (fault->id != 0 && fault->id != supervisor->inherited_faults[i]) {
+            raft_missed_clients_check(supervisor, fault, faults->ids);
+            supervisor->checked_faults[i] = fault->id;
         }
     }
 }

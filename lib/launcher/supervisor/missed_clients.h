@@ -26,6 +26,11 @@ void raft_missed_nodes_begin(struct raft_supervisor *supervisor, const struct ra
 /* Checks the active faults and breakpoints, and warns once for each. */
 void raft_missed_nodes_check(struct raft_supervisor *supervisor);
 
+/* On a cluster that tests share, a fault that outlasts its test is checked when that test ends.
+ * Otherwise the test that heals it would be blamed. */
+void raft_missed_begin_test(struct raft_supervisor *supervisor);
+void raft_missed_end_test(struct raft_supervisor *supervisor);
+
 /* Checks the faults that end because the cluster goes down. */
 void raft_missed_clients_check_all(struct raft_supervisor *supervisor);
 

@@ -42,8 +42,15 @@ static struct raft_json *answer_audit(struct raft_supervisor *supervisor,
     raft_audit_inspect(supervisor);
 
     struct raft_json *answer = answer_ping(supervisor, request, json);
-    bool ends_test = raft_json_bool(json, "ends_test", false);
-    return ends_test ? raft_missed_clients_deliver(supervisor, answer) : answer;
+    if (raft_json_bool(json, "begins_test", false)) {
+        raft_missed_begin_test(supervisor);
+    }
+    if (!raft_json_bool(json, "ends_test", false)) {
+        return answer;
+    }
+
+    raft_missed_end_test(supervisor);
+    return raft_missed_clients_deliver(supervisor, answer);
 }
 
 static const struct verb {

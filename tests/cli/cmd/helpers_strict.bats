@@ -86,6 +86,19 @@ END
   assert_line --regexp '^# allowed: raftctl load --rte'
 }
 
+@test "a fault that misses its client fails the test that made it, not the one that heals it" {
+  write_tests my.bats << 'END'
+setup_file() { cluster_up 1; raftctl exec app -- true; }
+teardown_file() { cluster_down; }
+ATtest "makes" { raftctl partition isolate app; }
+ATtest "idles" { raftctl status; }
+ATtest "heals" { raftctl heal; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "not ok 1 makes,ok 2 idles,ok 3 heals,not ok 4 teardown_file failed"
+  assert_line --regexp 'client app has never tried to connect.*during "makes"'
+}
+
 @test "an allowance covers only its test if setup_file alone loads the library" {
   sed s/^ATtest/@test/ > my.bats << END
 setup_file() { load "$CHECKOUT/clusters/testing/load.bash"; cluster_up 1; }

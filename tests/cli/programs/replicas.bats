@@ -159,6 +159,31 @@ has_check() { raftctl check --json | grep -qE "\"state_machine_safety\"[^}]*\"$1
   assert_output --partial 'read twice'
 }
 
+@test "the end of a test waits for the digests of its last write" {
+  recipe "$ROLES, $STATE" drifting
+  run -10 raftctl test 3 -f r.yaml -- raftctl put drift 1
+  assert_output --partial 'different states at applied index'
+  run -0 raftctl test 3 -f r.yaml -- raftctl put a 1
+  refute_output --partial 'not compared'
+}
+
+@test "check says that it cannot compare digests while a client writes" {
+  recipe "$ROLES, $STATE"
+  cluster_up 3 -f r.yaml
+  until_true raftctl put a 1
+  until_true has_check held
+
+  "$RAFTCTL_BIN" load -q --rate 20 3>&- &
+  local load=$!
+  wait_for commit+5
+  until_true lacks_digests
+  kill "$load"
+  wait "$load" || true
+  until_true has_check held
+}
+
+lacks_digests() { raftctl check | grep 'state_machine_safety.*not compared.*while a client writes'; }
+
 is_elected_alone() {
   raftctl transfer --timeout 3s
   raftctl check | grep 'with 1 vote'

@@ -117,7 +117,7 @@ static int run_review(struct call *call)
 
     /* The last review reports a cluster that cannot be read, so the next two ignore that. */
     if (strcmp(verb, "enter") == 0) {
-        (void)finish_review(call, REVIEW_DATA);
+        (void)finish_review(call, REVIEW_ENTRY);
         verdict_begin_scope();
         return EXIT_DONE;
     }

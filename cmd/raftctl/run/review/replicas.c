@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "data/ask.h"
+#include "review/digests.h"
 #include "shm/reach.h"
 #include "spec/recipe_order.h"
 #include "spec/stored.h"
@@ -311,8 +312,7 @@ static struct replicas conclude(const struct replica_set *all)
     return found;
 }
 
-/* Returns why the node cannot be asked, or nullptr if it can. */
-static const char *find_obstacle(const struct raft_view_node *node, enum replicas_pace pace)
+const char *replicas_find_obstacle(const struct raft_view_node *node, enum replicas_pace pace)
 {
     if (!raft_view_is_up(node)) {
         return node->process == RAFT_SHM_PROCESS_PAUSED ? "it is paused" : "it is not running";
@@ -339,7 +339,7 @@ static void open_nodes(struct call *call, const struct raft_recipe *recipe, enum
         *replica = (struct replica){.id = node->id,
                                     .incarnation = node->service.incarnation,
                                     .has_position = recipe->position.source != RAFT_RECIPE_NONE};
-        if (find_obstacle(node, pace) == nullptr &&
+        if (replicas_find_obstacle(node, pace) == nullptr &&
             ask_open_client(call, nullptr, &replica->client) == EXIT_DONE) {
             all->count++;
         }
@@ -391,7 +391,7 @@ static struct replicas compare_nodes(const struct call *call, struct replica_set
     return conclude(all);
 }
 
-/* Returns nullptr unless the nodes run here, and have a hash step. */
+/* Returns nullptr unless the nodes run here. */
 static const struct raft_recipe *find_recipe(struct call *call)
 {
     static struct raft_spec spec; /* static because they are large */
@@ -406,7 +406,7 @@ static const struct raft_recipe *find_recipe(struct call *call)
         raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) != RAFT_OK) {
         return nullptr;
     }
-    return recipe.hash.source != RAFT_RECIPE_NONE ? &recipe : nullptr;
+    return &recipe;
 }
 
 /* Clients get different data from these nodes, so the verdict stands even after an edit. */
@@ -478,7 +478,7 @@ static const char *explain_omission(const struct replica_set *all, const struct 
     }
 
     if (asked == all->list + all->count) {
-        const char *obstacle = find_obstacle(node, pace);
+        const char *obstacle = replicas_find_obstacle(node, pace);
         return obstacle != nullptr ? obstacle : "it cannot be reached";
     }
 
@@ -503,7 +503,7 @@ static void name_omitted(const struct raft_view *view, const struct replica_set 
 struct replicas replicas_compare(struct call *call, enum replicas_pace pace)
 {
     const struct raft_recipe *recipe = find_recipe(call);
-    if (recipe == nullptr) {
+    if (recipe == nullptr || recipe->hash.source == RAFT_RECIPE_NONE) {
         return (struct replicas){.result = REPLICAS_UNSUPPORTED};
     }
 
@@ -526,9 +526,17 @@ struct replicas replicas_compare(struct call *call, enum replicas_pace pace)
     return found;
 }
 
+struct replicas replicas_review(struct call *call, enum replicas_pace pace)
+{
+    const struct raft_recipe *recipe = find_recipe(call);
+    bool has_digest = recipe != nullptr && raft_recipe_has_digest(recipe);
+    return has_digest && recipe->hash.source == RAFT_RECIPE_NONE ? digests_await(call)
+                                                                 : replicas_compare(call, pace);
+}
+
 void replicas_check(struct call *call, enum replicas_pace pace, struct raft_view_checks *checks)
 {
-    const struct replicas found = replicas_compare(call, pace);
+    const struct replicas found = replicas_review(call, pace);
     if (found.result == REPLICAS_UNSUPPORTED) {
         return;
     }

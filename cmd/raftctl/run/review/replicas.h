@@ -40,7 +40,13 @@ enum replicas_pace {
  * state_machine_safety. */
 struct replicas replicas_compare(struct call *call, enum replicas_pace pace);
 
-/* Does the same, and then reads the checks again. */
+/* Does the same, or without a hash step awaits the probes' comparison (digests.h). */
+struct replicas replicas_review(struct call *call, enum replicas_pace pace);
+
+/* Reviews the replicas, and then reads the checks again. */
 void replicas_check(struct call *call, enum replicas_pace pace, struct raft_view_checks *checks);
+
+/* Returns why the node cannot be asked, or nullptr if it can. */
+const char *replicas_find_obstacle(const struct raft_view_node *node, enum replicas_pace pace);
 
 #endif

@@ -87,7 +87,7 @@ static void await_exit_events(struct call *call)
  * status table. */
 static void review_replicas(struct call *call, const char *key)
 {
-    const struct replicas replicas = replicas_compare(call, REPLICAS_QUICKLY);
+    const struct replicas replicas = replicas_review(call, REPLICAS_QUICKLY);
     test_close(key, replicas.omitted[0] != 0 ? RAFT_LEDGER_NOTE : RAFT_LEDGER_PASSED,
                "raftctl: note: in cluster %s, %s", call->paths.name, replicas.omitted);
 }
@@ -202,10 +202,11 @@ int review_cluster(struct call *call, enum review_depth depth)
     if (depth == REVIEW_LAST) {
         review_for_last_time(call);
     } else if (depth != REVIEW_EVENTS) {
-        (void)replicas_compare(call, REPLICAS_QUICKLY); /* The supervisor enters a difference. */
+        (void)replicas_review(call, REPLICAS_QUICKLY); /* The supervisor enters a difference. */
     }
 
     struct raft_json *request = request_new(call, "audit");
+    raft_json_add_bool(request, "begins_test", depth == REVIEW_ENTRY);
     raft_json_add_bool(request, "ends_test", depth == REVIEW_TEST);
     code = send_to_supervisor(call, request, ANSWER_MS, &call->answer);
     return code == EXIT_DONE && depth == REVIEW_LAST ? require_entry(call) : code;

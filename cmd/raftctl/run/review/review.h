@@ -10,9 +10,10 @@
 
 enum review_depth {
     REVIEW_EVENTS,
-    REVIEW_DATA, /* also compares the data of servers */
-    REVIEW_TEST, /* also takes the warnings that wait for a command, because a test ends */
-    REVIEW_LAST  /* also notes what it could not compare, and what seems to have had no effect */
+    REVIEW_DATA,  /* also compares the data of servers */
+    REVIEW_ENTRY, /* also says that a test begins on a shared cluster */
+    REVIEW_TEST,  /* that test ends: judges its faults, and takes the warnings that wait */
+    REVIEW_LAST   /* also notes what it could not compare, and what seems to have had no effect */
 };
 
 /* Opens the call's cluster, and reviews it if it runs. Returns an exit code. */
