@@ -197,15 +197,19 @@ static bool has_stored(const struct write *write, const struct raft_view_node *l
            (!raft_view_knows(leader, RAFT_KNOWN_STORE) || leader->node.durable >= write->index);
 }
 
+/* The record of a commit says whether the leader has counted its own copy. */
+static bool has_commit_record(const struct write *write)
+{
+    return write->commit != nullptr && write->commit->kind == RAFT_SHM_COMMITTED;
+}
+
 /* A leader writes to its disk while it sends, so the followers may be faster. */
 static bool is_leader_counted(const struct write *write)
 {
-    const struct raft_view_node *leader = &write->view->nodes[write->place];
-    const struct raft_shm_message *commit = write->commit;
-    if (commit == nullptr || commit->kind != RAFT_SHM_COMMITTED) {
-        return has_stored(write, leader);
+    if (!has_commit_record(write)) {
+        return has_stored(write, &write->view->nodes[write->place]);
     }
-    return commit->commit.has_own_copy;
+    return write->commit->commit.has_own_copy;
 }
 
 static void find_records(struct write *write)
@@ -376,7 +380,8 @@ static void tell_append(struct write *write)
     }
 
     if (write->is_leader_counted) {
-        bool is_seen = raft_view_knows(&write->view->nodes[write->place], RAFT_KNOWN_STORE);
+        bool is_seen = has_commit_record(write) ||
+                       raft_view_knows(&write->view->nodes[write->place], RAFT_KNOWN_STORE);
         raft_say(TEXT,
                  is_seen ? "n%u stores its own copy." : "n%u is assumed to store its own copy.",
                  write->leader);
