@@ -138,14 +138,15 @@ static void add_step(struct election_telling *telling, const struct raft_recordi
 }
 
 /* The replay begins with the fault that has caused the election, and ends with the winner's first
- * entry. A load may go on during all of it. */
+ * entry, or with a vote that is given even later. A load may go on during all of it. */
 static void take_sentence(struct election_telling *telling,
                           const struct raft_recording_change *change)
 {
     const struct raft_past_moment *moment = telling->moment;
     enum raft_fact_kind fact = change->sentence.fact;
+    bool answers_winner = fact == RAFT_FACT_ANSWER && change->sentence.peer == moment->leader;
     if (change->sentence.begun < moment->cause_begin ||
-        change->sentence.begun > moment->after.real || telling->is_over ||
+        change->sentence.begun > moment->after.real || (telling->is_over && !answers_winner) ||
         telling->script->steps_count == STEPS_MAX) {
         return;
     }
