@@ -245,6 +245,21 @@ static void show_node(const struct raft_moment_state *state, const struct raft_m
     }
 }
 
+/* Heartbeats are not recorded, so a leader may have heard its majority for the last time up to one
+ * interval before it lost it. In frozen time no heartbeat passes unseen. */
+static bool may_have_turned_stale(const struct raft_moment_state *state,
+                                  const struct raft_moment_node *past,
+                                  const struct raft_view *present)
+{
+    if (past->role != RAFT_READING_LEADER || past->is_frozen) {
+        return false;
+    }
+
+    raft_time silence = state->time - past->majority;
+    return silence <= present->patience &&
+           silence + present->cluster.heartbeat_interval > present->patience;
+}
+
 /* One fault stands for all that have cut links. */
 static void show_cuts(const struct raft_cuts *cuts, struct raft_view *view)
 {
@@ -291,6 +306,9 @@ void raft_moment_view(const struct raft_moment_state *state, const struct raft_v
     view->nodes_count = state->count;
     for (uint32_t i = 0; i < state->count; i++) {
         show_node(state, &state->nodes[i], &view->nodes[i]);
+        if (may_have_turned_stale(state, &state->nodes[i], present)) {
+            view->nodes[i].node.unknown |= RAFT_KNOWN_ROLE;
+        }
     }
     assign_slots(present, view);
     show_cuts(&state->cuts, view);
