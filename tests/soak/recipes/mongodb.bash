@@ -43,7 +43,7 @@ check_lost_writes() {
 check_without_pymongo() {
   mkdir python
   echo 'raise ImportError' > python/pymongo.py
-  PYTHONPATH=$PWD/python "$raftctl" up 3 -d -t 600 --like mongodb
+  PYTHONPATH=$PWD/python${PYTHONPATH:+:$PYTHONPATH} "$raftctl" up 3 -d -t 600 --like mongodb
   "$raftctl" wait converged -t 600
   [[ $("$raftctl" put a 1 2>&1) == *"lacks pymongo"* ]] || fail "recipes: put does not name the missing pymongo"
 
