@@ -28,13 +28,24 @@ prepare_marks() {
   mkdir -p "$marks"
 }
 
+# exit_if_unchanged FILE..: ends a rule that has passed with the same files, the same rules and the same packages.
+exit_if_unchanged() {
+  local house=${BASH_SOURCE[0]%/*}
+  prepare_marks /var/lib/dpkg/status "$0" "$house"/{common.bash,unchecked} <(sha256sum -- "$@")
+  rule_mark=$marks/rule
+  [[ ! -e $rule_mark ]] || exit 0
+}
+
 # Prints the violations from stdin; exit code 1 if there are any.
 conclude() {
   local violations
   violations=$(cat)
-  [[ -n $violations ]] || exit 0
-  echo "$violations"
-  exit 1
+  if [[ -n $violations ]]; then
+    echo "$violations"
+    exit 1
+  fi
+
+  [[ -z ${rule_mark-} ]] || touch "$rule_mark"
 }
 
 # list_checked EXTENSION [INTERPRETER]: the files of a language, by name or by their first line, but not those in

@@ -15,6 +15,9 @@ vet_file() (
   /usr/bin/go vet .
 )
 
+mapfile -t sources < <(list_sources '[.]go|/go[.]mod' clusters cmd lib man tests)
+exit_if_unchanged "${sources[@]}" /dev/null
+
 mkdir -p "$GOPATH"
 list_checked go | while read -r file; do
   # A type error begins with "vet: ". It is kept also in an unchecked file, since it ends the check of the package.

@@ -10,6 +10,9 @@ export NODE_PATH=/usr/share/nodejs # Debian's modules, also for another build of
 export DISABLE_V8_COMPILE_CACHE=1 # ESLint would leave it in TMPDIR
 mapfile -t files < <(list_checked '[cm]?js' node)
 [[ ${#files[@]} -gt 0 ]] || exit 0
+mapfile -t neighbours < <(list_sources '[.][cm]?js' clusters cmd lib man)
+exit_if_unchanged "${files[@]}" "${neighbours[@]}" "$(type -P node)" "$house"/{eslint.json,node.d.ts}
+
 {
   run_tool /usr/bin/eslint --no-eslintrc --no-ignore --config "$house/eslint.json" --format unix "${files[@]}" |
     grep -vE '^([0-9]+ problems?)?$' | sed "s|^$PWD/||"

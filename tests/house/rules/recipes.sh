@@ -4,6 +4,8 @@
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
+exit_if_unchanged clusters/recipes/*.yaml "$(type -P shellcheck)"
+
 scripts=$(mktemp -d)
 trap 'rm -rf "$scripts"' EXIT
 
