@@ -39,11 +39,12 @@ supervisor_pid() {
 
 # If chaos or `bench failover` is killed, its guard process undoes the faults or deletes the scratch clusters.
 cluster_await_guards() {
-  local pid guards=
+  local pid words guards=
   grep -qzxs -e chaos-guard -e discard /proc/[0-9]*/cmdline || return 0 # Most tests have none.
 
   for pid in $(cluster_processes); do
-    case " $(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline")" in
+    mapfile -d '' words 2> /dev/null < "/proc/$pid/cmdline" || continue
+    case " ${words[*]} " in
     *' supervise '*) ;;
     ' raftctl -c '*' chaos-guard '* | ' raftctl -c '*' discard '*) guards+=" $pid" ;;
     */raftctl\ *chaos\ * | ' raftctl '*chaos\ *) return 0 ;; # Its guard would wait for it.
