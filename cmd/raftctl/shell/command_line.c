@@ -19,6 +19,7 @@
 #include "output/print.h"
 #include "project/cluster_file.h"
 #include "project/project.h"
+#include "review/period.h"
 #include "review/review.h"
 #include "run_commands.h"
 #include "shell_commands.h"
@@ -96,6 +97,9 @@ int command_line_run(struct call *call, int argc, char **argv)
     }
     test_log_begin(judging_describe(argc, argv).text);
 
+    if ((call->command->flags & (COMMAND_NO_CLUSTER | COMMAND_HIDDEN)) == 0) {
+        period_report_cluster(call);
+    }
     if (changes_cluster(call)) {
         review_before_change(call);
     }

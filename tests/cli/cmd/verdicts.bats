@@ -132,6 +132,13 @@ END
 
   run -1 play 'up 1 -d -c other' '-c other exec app -- env RAFTCTL_CLUSTER=other sh crash n1' 'down --wipe --yes -c other'
   assert_line --partial 'n1 of cluster other crashed'
+
+  # Only the file names this cluster. Its crash is not that of the next script.
+  printf 'name: demo\nnodes: 1\n' > demo.yaml
+  run -1 play 'up -d -f demo.yaml' 'exec app -- sh crash n1'
+  assert_line --partial 'n1 of cluster demo crashed'
+  raftctl use default
+  run -0 play '-c demo start n1'
 }
 
 @test "a crash of a node's daemon or of a client fails a test, unless its parent or raftctl accounts for it" {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the clusters and the allowances from the lines of a script. */
+/* Reads the allowances from the lines of a script. */
 #include "scripts/script_verdict.h"
 
 #include "judge_commands.h"
@@ -17,7 +17,7 @@ void script_verdict_begin(struct period *period, const struct call *call)
     }
     raft_ledger_finish(&test);
 
-    period_cover(period, call, call->paths.name);
+    period_cover_script(period, call);
 }
 
 static void allow(struct period *period, const char *word)
@@ -38,17 +38,13 @@ size_t script_verdict_before(struct period *period, const struct call *call,
     /* The command reports a mistake itself. The first argument is its name. */
     bool is_valid = options_parse(&options, (int)(words->count - line->first),
                                   words->words + line->first, false, unused, sizeof unused);
-    const char *cluster = options_text(&options, "cluster", call->paths.name);
-    for (int i = 1; is_valid && i < options.argc; i++) {
-        if (line->command == &command_use) {
-            cluster = options.argv[i];
-        } else if (line->command == &command_allow) {
-            allow(period, options.argv[i]);
-        }
+    for (int i = 1; is_valid && line->command == &command_allow && i < options.argc; i++) {
+        allow(period, options.argv[i]);
     }
-
-    period_cover(period, call, cluster);
     options_free(&options);
+
+    /* This line may delete the ledger of a run that the last one has begun. */
+    period_follow(period, call);
 
     /* Only the excuse of this line needs to know which problems came before it. */
     if (line->shall_fail) {

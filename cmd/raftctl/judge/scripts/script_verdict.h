@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The period (review/period.h) of a script: its own cluster, and each one that a line names, from
- * that line on. A crash or a violation in it fails the script, unless the script expects it.
+ * The period (review/period.h) of a script: its own cluster, and each one that a command uses, from
+ * then on. A crash or a violation in it fails the script, unless the script expects it.
  */
 #ifndef RAFTCTL_SCRIPT_VERDICT_H
 #define RAFTCTL_SCRIPT_VERDICT_H

@@ -3,21 +3,28 @@
  */
 #include "review/period.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "command/script_ledger.h"
 #include "command/test_warnings.h"
 #include "project/needs.h"
 #include "review/review.h"
 #include "shm/run.h"
 #include "state/run.h"
 
+#define ALL_LINES UINT32_MAX
+
 struct period_file {
     struct raft_ledger_path path;
-    FILE *stream; /* nullptr = its run had ended before the period */
+    char cluster[RAFT_CLUSTER_NAME_MAX + 1];
+    uint64_t run;
+    uint32_t earlier; /* so many lines are older than the period, or ALL_LINES */
+    FILE *stream;     /* nullptr = its run had ended before the period */
 };
 
 void period_cover_test(struct period *period)
@@ -78,7 +85,7 @@ void period_cover_run(struct period *period, const struct call *call,
 
 /* Only the first result of an entry counts, so an earlier problem does not return if the supervisor
  * enters it again. */
-static void follow(struct period *period, FILE *stream, bool is_earlier)
+static void follow(struct period *period, FILE *stream, uint32_t earlier)
 {
     size_t first = period->ledger.count;
     if (stream != nullptr) {
@@ -87,7 +94,7 @@ static void follow(struct period *period, FILE *stream, bool is_earlier)
 
     for (size_t i = first; i < period->ledger.count; i++) {
         enum raft_ledger_mark *mark = &period->ledger.lines[i].mark;
-        if (is_earlier || *mark == RAFT_LEDGER_OPEN) {
+        if (i - first < earlier || *mark == RAFT_LEDGER_OPEN) {
             *mark = RAFT_LEDGER_PASSED;
         } else if (*mark == RAFT_LEDGER_UNKNOWN) {
             *mark = RAFT_LEDGER_NOTE;
@@ -107,25 +114,39 @@ static bool knows_file(const struct period *period, const char *path)
     return false;
 }
 
+/* Adds a run's ledger unless the period has it. Returns nullptr in that case. */
+static struct period_file *add_file(struct period *period, const struct call *call, uint64_t run)
+{
+    struct period_file file = {
+        .path = raft_ledger_of_run(call->paths.data, run), .run = run, .earlier = ALL_LINES};
+    if (knows_file(period, file.path.text)) {
+        return nullptr;
+    }
+
+    raft_text_format(file.cluster, sizeof file.cluster, "%s", call->paths.name);
+    period->files = raft_array_reserve(period->files, &period->files_room, period->files_count + 1,
+                                       sizeof file);
+    period->files[period->files_count] = file;
+    return &period->files[period->files_count++];
+}
+
 /* With is_begin, the runs of the call's open cluster are older than the period. */
 static void open_files(struct period *period, const struct call *call, bool is_begin)
 {
     uint64_t runs[RAFT_LEDGER_RUNS_MAX];
     for (size_t i = raft_ledger_list_runs(call->paths.data, runs); i-- > 0;) {
-        struct period_file file = {.path = raft_ledger_of_run(call->paths.data, runs[i])};
-        if (knows_file(period, file.path.text)) {
+        struct period_file *file = add_file(period, call, runs[i]);
+        bool is_present = call->shm != nullptr && raft_shm_run(call->shm) == runs[i];
+        if (file == nullptr || (is_begin && !is_present)) {
             continue;
         }
 
-        if (!is_begin || (call->shm != nullptr && raft_shm_run(call->shm) == runs[i])) {
-            file.stream = fopen(file.path.text, "re");
-            period->ledger.is_incomplete |= file.stream == nullptr;
-        }
+        file->stream = fopen(file->path.text, "re");
+        period->ledger.is_incomplete |= file->stream == nullptr;
 
-        period->files = raft_array_reserve(period->files, &period->files_room,
-                                           period->files_count + 1, sizeof file);
-        period->files[period->files_count++] = file;
-        follow(period, file.stream, is_begin);
+        size_t first = period->ledger.count;
+        follow(period, file->stream, is_begin ? ALL_LINES : 0);
+        file->earlier = is_begin ? (uint32_t)(period->ledger.count - first) : 0;
     }
 }
 
@@ -176,17 +197,96 @@ static void visit(struct period *period, const struct call *call, const char *cl
 
 void period_cover(struct period *period, const struct call *call, const char *cluster)
 {
-    for (uint32_t i = 0; i < period->clusters.count; i++) {
-        visit(period, call, period->clusters.names[i], follow_cluster);
+    if (clusters_add(&period->clusters, cluster)) {
+        visit(period, call, cluster, begin_cluster);
+    }
+}
+
+void period_cover_script(struct period *period, const struct call *call)
+{
+    period_cover(period, call, call->paths.name);
+    period->script = script_ledger_create(call);
+    script_ledger_write(&(struct raft_ledger_line){RAFT_LEDGER_BEGIN, .key = call->paths.name});
+}
+
+/* An END names the cluster, the run and the earlier lines of one ledger. The BEGIN with the name of
+ * the cluster comes last, so the script never takes an old run for a new one. */
+void period_report_cluster(const struct call *call)
+{
+    static struct call own; /* static because it is large */
+    if (!script_ledger_lacks_cluster(call)) {
+        return;
     }
 
-    if (raft_paths_is_name(cluster) && clusters_add(&period->clusters, cluster)) {
-        visit(period, call, cluster, begin_cluster);
+    /* The real command says if it does not suit the cluster. */
+    own = *call;
+    own.command = command_find("check");
+
+    struct period period = {};
+    period_cover(&period, &own, call->paths.name);
+    for (size_t i = 0; i < period.files_count; i++) {
+        char text[RAFT_CLUSTER_NAME_MAX + 32];
+        const struct period_file *file = &period.files[i];
+        raft_text_format(text, sizeof text, "%" PRIu64 " %s", file->run, file->cluster);
+        script_ledger_write(
+            &(struct raft_ledger_line){RAFT_LEDGER_END, .number = file->earlier, .text = text});
+    }
+
+    script_ledger_write(&(struct raft_ledger_line){RAFT_LEDGER_BEGIN, .key = call->paths.name});
+    period_finish(&period);
+}
+
+static void add_reported_file(struct period *period, const struct call *call,
+                              const struct raft_ledger_line *line)
+{
+    static struct call one; /* static because it is large */
+    const char *rest = line->text;
+    uint64_t run;
+    if (!raft_text_digits(&rest, &run) || clusters_call(call, rest + 1, &one) != EXIT_DONE) {
+        period->ledger.is_incomplete = true;
+        return;
+    }
+
+    /* The command that has reported the run may have deleted it, as `up --fresh` does. */
+    struct period_file *file = add_file(period, &one, run);
+    if (file != nullptr && line->number != ALL_LINES) {
+        file->earlier = line->number;
+        file->stream = fopen(file->path.text, "re");
+        follow(period, file->stream, file->earlier);
+    }
+}
+
+static void follow_script(struct period *period, const struct call *call)
+{
+    struct raft_ledger reports = {};
+    raft_ledger_follow(&reports, period->script);
+    period->ledger.is_incomplete |= reports.is_incomplete;
+
+    for (size_t i = 0; i < reports.count; i++) {
+        const struct raft_ledger_line *line = &reports.lines[i];
+        if (line->mark == RAFT_LEDGER_END) {
+            add_reported_file(period, call, line);
+        } else if (line->mark == RAFT_LEDGER_BEGIN) {
+            (void)clusters_add(&period->clusters, line->key); /* Two commands may report it. */
+        }
+    }
+    raft_ledger_finish(&reports);
+}
+
+void period_follow(struct period *period, const struct call *call)
+{
+    if (period->script != nullptr) {
+        follow_script(period, call);
+    }
+
+    for (uint32_t i = 0; i < period->clusters.count; i++) {
+        visit(period, call, period->clusters.names[i], follow_cluster);
     }
 }
 
 void period_review(struct period *period, const struct call *call)
 {
+    period_follow(period, call);
     for (uint32_t i = 0; i < period->clusters.count; i++) {
         visit(period, call, period->clusters.names[i], end_cluster);
     }
@@ -207,7 +307,7 @@ const struct raft_ledger_verdict *period_judge(struct period *period,
                                                enum raft_ledger_moment moment)
 {
     for (size_t i = 0; i < period->files_count; i++) {
-        follow(period, period->files[i].stream, false);
+        follow(period, period->files[i].stream, 0);
     }
 
     free(period->verdict.findings);
@@ -265,6 +365,10 @@ void period_finish(struct period *period)
         if (period->files[i].stream != nullptr) {
             (void)fclose(period->files[i].stream); /* It was only read. */
         }
+    }
+
+    if (period->script != nullptr) {
+        (void)fclose(period->script); /* The same applies. */
     }
 
     free(period->files);

@@ -28,6 +28,7 @@ struct period {
     bool has_compared;        /* the owner compares the data of the first cluster itself */
     size_t printed;           /* period_print() has seen this many lines */
     struct clusters clusters; /* in the order of their addition */
+    FILE *script;             /* its ledger (command/script_ledger.h); nullptr = there is none */
     size_t files_count;
     size_t files_room;
     struct period_file *files;
@@ -44,9 +45,18 @@ void period_cover_scope(struct period *period, const char *scope);
 void period_cover_run(struct period *period, const struct call *call,
                       const struct raft_archive_source *source);
 
-/* Covers a cluster from now on. It need not exist yet. Also finds the runs that have begun in the
- * covered clusters since the last call. */
+/* Covers a cluster from now on. It need not exist yet. */
 void period_cover(struct period *period, const struct call *call, const char *cluster);
+
+/* Covers the call's cluster, and each one that a command of its script reports. */
+void period_cover_script(struct period *period, const struct call *call);
+
+/* A command calls this as soon as it knows its cluster. If it is the first of a script to use that
+ * cluster, it tells the script where the period begins in the cluster's ledgers. */
+void period_report_cluster(const struct call *call);
+
+/* Finds the clusters that were reported and the runs that have begun since the last call. */
+void period_follow(struct period *period, const struct call *call);
 
 /* Lets the covered clusters make the checks that need a request, and enter the results. */
 void period_review(struct period *period, const struct call *call);

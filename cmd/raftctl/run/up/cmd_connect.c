@@ -15,6 +15,7 @@
 #include "project/cluster_file.h"
 #include "project/clusters.h"
 #include "project/project.h"
+#include "review/period.h"
 #include "spec/recipe.h"
 #include "spec/stored.h"
 #include "state/probes_print.h"
@@ -250,6 +251,7 @@ static int run_connect(struct call *call)
         must(call_choose(call, up.file->spec.name));
     }
 
+    period_report_cluster(call);
     must(lock_take(call, (struct lock_request){.creates = true}));
     if (!call_exists(call) || !reuse_or_remove_former(call, up.file)) {
         start_watchers(&up);

@@ -23,6 +23,7 @@
 #include "project/needs.h"
 #include "project/project.h"
 #include "project/subject.h"
+#include "review/period.h"
 #include "spec/running.h"
 #include "state/node_warnings.h"
 #include "state/status_json.h"
@@ -333,6 +334,7 @@ static void await_turn(const struct up *up)
         request.yields = options_given(&call->options, "fresh") ? nullptr : yields_to_start;
     }
 
+    period_report_cluster(call); /* A file may have named it. */
     must(lock_take(call, request));
 }
 

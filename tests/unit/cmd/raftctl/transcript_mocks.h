@@ -43,6 +43,10 @@ void period_cover(struct period *, const struct call *, const char *)
 {
 }
 
+void period_cover_script(struct period *, const struct call *)
+{
+}
+
 /* -- time -------------------------------------------------------------------------------------- */
 
 static uint64_t passed_ns = 1000 * (uint64_t)MS;
