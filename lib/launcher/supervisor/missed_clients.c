@@ -159,23 +159,34 @@ static bool describe_unsent(const struct raft_shm *shm, const struct raft_fault 
     return true;
 }
 
+static const char *const lists[] = {WARNINGS, REMARKS};
+
+static void add_text(struct raft_json *object, const char *list_name, const char *text)
+{
+    struct raft_json *list = raft_json_get(object, list_name);
+    if (list == nullptr) {
+        list = raft_json_add_array(object, list_name);
+    }
+    if (raft_json_count(list) < WARNINGS_MAX) {
+        raft_json_add_string(list, nullptr, text);
+    }
+}
+
 static void report(struct raft_supervisor *supervisor, struct raft_shm_event event,
                    const char *list_name, const char *text)
 {
+    if (supervisor->missed_preview != nullptr) {
+        add_text(supervisor->missed_preview, list_name, text);
+        return;
+    }
+
     event.type = RAFT_SHM_EVENT_CLUSTER;
     raft_supervisor_report(supervisor, &event, "%s", text);
 
     if (supervisor->missed_clients == nullptr) {
         supervisor->missed_clients = raft_json_object();
     }
-
-    struct raft_json *list = raft_json_get(supervisor->missed_clients, list_name);
-    if (list == nullptr) {
-        list = raft_json_add_array(supervisor->missed_clients, list_name);
-    }
-    if (raft_json_count(list) < WARNINGS_MAX) {
-        raft_json_add_string(list, nullptr, text);
-    }
+    add_text(supervisor->missed_clients, list_name, text);
 }
 
 void raft_missed_note_no_effect(struct raft_supervisor *supervisor, uint64_t fault,
@@ -188,7 +199,9 @@ void raft_missed_note_no_effect(struct raft_supervisor *supervisor, uint64_t fau
 
 void raft_missed_warn(struct raft_supervisor *supervisor, const char *text)
 {
-    raft_audit_hold_warning(supervisor, text);
+    if (supervisor->missed_preview == nullptr) {
+        raft_audit_hold_warning(supervisor, text);
+    }
     report(supervisor, (struct raft_shm_event){}, WARNINGS, text);
 }
 
@@ -296,15 +309,38 @@ void raft_missed_end_test(struct raft_supervisor *supervisor)
     }
 }
 
-void raft_missed_clients_check_all(struct raft_supervisor *supervisor)
+static void check_connections(struct raft_supervisor *supervisor)
 {
     const struct raft_faults *faults = &supervisor->faults;
-    raft_missed_nodes_check(supervisor);
-
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         raft_missed_clients_check(supervisor, &faults->list[__builtin_ctzll(left)], faults->ids);
     }
     raft_missed_needs_check_reached(supervisor);
+}
+
+void raft_missed_clients_check_all(struct raft_supervisor *supervisor)
+{
+    raft_missed_nodes_check(supervisor);
+    check_connections(supervisor);
+}
+
+struct raft_json *raft_missed_preview(struct raft_supervisor *supervisor)
+{
+    /* What a node has missed is final, so it waits for a command as usual. */
+    raft_missed_nodes_check(supervisor);
+
+    struct raft_json *preview = raft_json_object();
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        const struct raft_json *waiting = raft_json_get(supervisor->missed_clients, lists[i]);
+        for (size_t k = 0; k < raft_json_count(waiting); k++) {
+            add_text(preview, lists[i], raft_json_string_at(waiting, k));
+        }
+    }
+
+    supervisor->missed_preview = preview;
+    check_connections(supervisor);
+    supervisor->missed_preview = nullptr;
+    return preview;
 }
 
 struct raft_json *raft_missed_clients_deliver(struct raft_supervisor *supervisor,
@@ -314,7 +350,6 @@ struct raft_json *raft_missed_clients_deliver(struct raft_supervisor *supervisor
         raft_audit_release_warnings(supervisor);
     }
 
-    static const char *const lists[] = {WARNINGS, REMARKS};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         if (raft_json_get(supervisor->missed_clients, lists[i]) != nullptr) {
             raft_json_add(answer, lists[i], raft_json_take(supervisor->missed_clients, lists[i]));

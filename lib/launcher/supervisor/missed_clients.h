@@ -34,6 +34,10 @@ void raft_missed_end_test(struct raft_supervisor *supervisor);
 /* Checks the faults that end because the cluster goes down. */
 void raft_missed_clients_check_all(struct raft_supervisor *supervisor);
 
+/* Returns an object with the lists that a command would get if the cluster went down now. The
+ * faults stay unchecked, because a client may still meet them. The caller frees it. */
+struct raft_json *raft_missed_preview(struct raft_supervisor *supervisor);
+
 /* Moves the waiting warnings into the list "missed_clients" of a response, which it returns. The
  * list "client_remarks" gets the likely mistakes, which a correct test may cause too. */
 struct raft_json *raft_missed_clients_deliver(struct raft_supervisor *supervisor,

@@ -45,6 +45,9 @@ static struct raft_json *answer_audit(struct raft_supervisor *supervisor,
     if (raft_json_bool(json, "begins_test", false)) {
         raft_missed_begin_test(supervisor);
     }
+    if (raft_json_bool(json, "previews", false)) {
+        raft_json_add(answer, "preview", raft_missed_preview(supervisor));
+    }
     if (!raft_json_bool(json, "ends_test", false)) {
         return answer;
     }

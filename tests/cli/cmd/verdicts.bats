@@ -182,6 +182,24 @@ END
   refute_output --partial n2
 }
 
+@test "outside a test, run and chaos name an uncompared member and a fault that has missed its client" {
+  export RAFTCTL_TEST_WARNINGS=
+  write_store
+  echo "hash: {command: 'sh -c \"echo 7 is a\" {revision}', revision: '^(\d+)', value: 'is (\w+)'}" >> store.yaml
+  cluster_up 3 -f store.yaml
+  run -0 raftctl -q run - <<< $'kill n3\nexec app -- true\npartition isolate app'
+  assert_line --partial 'data of n3 was not compared'
+  assert_line --regexp 'warning: .*client app'
+
+  run raftctl chaos --faults none --for 100ms
+  assert_line --partial 'data of n3 was not compared'
+  assert_line --regexp 'warning: .*client app'
+
+  run -0 raftctl -q run - <<< down
+  assert_line --partial 'data of n3 was not compared'
+  assert_line --regexp 'warning: .*client app'
+}
+
 @test "a test with a violation is not advised to allow its warnings" {
   write_store
   run -10 as_user RAFTCTL_TEST_ARTIFACTS="$PWD/failures" "$RAFTCTL_BIN" test 2 -f store.yaml -- \

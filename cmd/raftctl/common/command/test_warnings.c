@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "command/remark.h"
+#include "command/script_ledger.h"
 
 enum { WARNING_BYTES = 1024 };
 
@@ -65,10 +66,18 @@ static void copy_warning(const char *text)
     }
 }
 
+static void tell_script(const struct raft_ledger_line *line)
+{
+    if (line->mark == RAFT_LEDGER_UNKNOWN || line->mark == RAFT_LEDGER_NOTE) {
+        script_ledger_write(&(struct raft_ledger_line){line->mark, .text = line->text});
+    }
+}
+
 bool test_write(const struct raft_ledger_line *line)
 {
     char path[PATH_MAX];
     if (!test_find_path(RAFT_LEDGER_SUFFIX, path)) {
+        tell_script(line);
         return true;
     }
 

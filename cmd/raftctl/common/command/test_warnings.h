@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * What a command enters in the ledger of its test (ledger/ledger.h). Outside a test, nothing is
- * entered. A command is part of a test if RAFTCTL_TEST_WARNINGS is set, as the libraries in
- * clusters/testing and `raftctl test` do.
+ * What a command enters in the ledger of its test (ledger/ledger.h). Outside a test, only warnings
+ * and notes are entered, in the ledger of a script (script_ledger.h). A command is part of a test
+ * if RAFTCTL_TEST_WARNINGS is set, as the libraries in clusters/testing and `raftctl test` do.
  *
  * A warning says that a test may pass without testing anything, as after a fault without effect. It
  * fails the test, even with --quiet, so use a note for anything that a correct test can cause. The

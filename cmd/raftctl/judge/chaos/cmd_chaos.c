@@ -464,7 +464,8 @@ static int run_part(struct call *call, struct chaos_parts *parts)
     choose_clocks(&chaos, &list);
     uint32_t clients = choose_clients(&chaos);
 
-    chaos.period = (struct period){.owns_faults = true, .has_compared = true};
+    chaos.period =
+        (struct period){.owns_faults = true, .has_compared = true, .names_remarks = true};
     period_cover(&chaos.period, call, call->paths.name);
     record_state_before(&chaos);
     refuse_unfit_cluster(&chaos);

@@ -528,6 +528,7 @@ void chaos_report(struct chaos *chaos)
     const struct coverage coverage = chaos_record_coverage(chaos);
     coverage_add(&coverage, json);
     report_overlap(chaos, json);
+    period_print_remarks(&chaos->period);
     if (call->json) {
         print_object(json);
         return;

@@ -17,6 +17,7 @@ void script_verdict_begin(struct period *period, const struct call *call)
     }
     raft_ledger_finish(&test);
 
+    period->names_remarks = true;
     period_cover_script(period, call);
 }
 
@@ -73,6 +74,7 @@ const char *script_verdict_end(struct period *period, const struct call *call)
 {
     period_review(period, call);
     enum raft_ledger_mark result = period_judge(period, RAFT_LEDGER_AT_END)->result;
+    period_print_remarks(period);
     period_print(period, call);
 
     if (result == RAFT_LEDGER_VIOLATION) {

@@ -19,7 +19,8 @@ size_t script_verdict_before(struct period *period, const struct call *call,
 void script_verdict_excuse(struct period *period, const struct call *call,
                            const struct command *command, int code, size_t first);
 
-/* Prints the problems. Returns why the script fails, or nullptr if none of them fails it. */
+/* Prints the remarks and problems. Returns why the script fails, or nullptr if none of them fails
+ * it. */
 const char *script_verdict_end(struct period *period, const struct call *call);
 
 #endif

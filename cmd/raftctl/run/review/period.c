@@ -165,7 +165,8 @@ static void follow_cluster(struct period *period, struct call *call)
 static void end_cluster(struct period *period, struct call *call)
 {
     bool is_first = strcmp(call->paths.name, period->clusters.names[0]) == 0;
-    int code = review_cluster(call, is_first && period->has_compared ? REVIEW_EVENTS : REVIEW_DATA);
+    enum review_depth depth = is_first && period->has_compared ? REVIEW_EVENTS : REVIEW_DATA;
+    int code = review_with_remarks(call, depth, period->remarks);
     open_files(period, call, false);
 
     /* A supervisor does not create its ledger again if that was deleted. */
@@ -268,6 +269,9 @@ static void follow_script(struct period *period, const struct call *call)
             add_reported_file(period, call, line);
         } else if (line->mark == RAFT_LEDGER_BEGIN) {
             (void)clusters_add(&period->clusters, line->key); /* Two commands may report it. */
+        } else {
+            raft_ledger_add(&period->ledger,
+                            &(struct raft_ledger_line){RAFT_LEDGER_NOTE, .text = line->text});
         }
     }
     raft_ledger_finish(&reports);
@@ -286,6 +290,11 @@ void period_follow(struct period *period, const struct call *call)
 
 void period_review(struct period *period, const struct call *call)
 {
+    raft_json_free(&period->remarks);
+    if (period->names_remarks && !test_is_running()) {
+        period->remarks = raft_json_array();
+    }
+
     period_follow(period, call);
     for (uint32_t i = 0; i < period->clusters.count; i++) {
         visit(period, call, period->clusters.names[i], end_cluster);
@@ -359,6 +368,35 @@ void period_print(struct period *period, const struct call *call)
     period->printed = period->ledger.count;
 }
 
+static void print_once(const char *text, struct raft_json *printed)
+{
+    if (text[0] != '\0' && raft_json_get(printed, text) == nullptr) {
+        raft_json_add_bool(printed, text, true);
+        raft_text_print(stderr, text);
+        fputc('\n', stderr);
+    }
+}
+
+void period_print_remarks(const struct period *period)
+{
+    if (test_is_running()) {
+        return;
+    }
+
+    fflush(stdout);
+    struct raft_json *printed = raft_json_object(); /* A command in a loop repeats its line. */
+    for (size_t i = 0; i < period->verdict.count; i++) {
+        if (period->verdict.findings[i].result == RAFT_LEDGER_NOTE) {
+            print_once(period->verdict.findings[i].line->text, printed);
+        }
+    }
+
+    for (size_t i = 0; i < raft_json_count(period->remarks); i++) {
+        print_once(raft_json_string_at(period->remarks, i), printed);
+    }
+    raft_json_free(&printed);
+}
+
 void period_finish(struct period *period)
 {
     for (size_t i = 0; i < period->files_count; i++) {
@@ -371,6 +409,7 @@ void period_finish(struct period *period)
         (void)fclose(period->script); /* The same applies. */
     }
 
+    raft_json_free(&period->remarks);
     free(period->files);
     free(period->verdict.findings);
     clusters_free(&period->clusters);

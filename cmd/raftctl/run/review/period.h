@@ -4,8 +4,9 @@
  * covers: a test, a whole run, or the time in which a command runs. It always includes the clusters
  * that an application needs.
  *
- * A command answers only for crashes and violations, so in its period a warning becomes a note. It
- * keeps the ledgers open, and so loses nothing if a cluster is deleted meanwhile.
+ * A command answers only for crashes and violations, so in its period a warning becomes a note,
+ * which its verdict names. It keeps the ledgers open, and so loses nothing if a cluster is deleted
+ * meanwhile.
  */
 #ifndef RAFTCTL_REVIEW_PERIOD_H
 #define RAFTCTL_REVIEW_PERIOD_H
@@ -24,11 +25,13 @@ struct period {
     struct raft_ledger_verdict verdict;
 
     /* The rest is for the period of a command. */
-    bool owns_faults;         /* every exit that no command has asked for is a crash */
-    bool has_compared;        /* the owner compares the data of the first cluster itself */
-    size_t printed;           /* period_print() has seen this many lines */
-    struct clusters clusters; /* in the order of their addition */
-    FILE *script;             /* its ledger (command/script_ledger.h); nullptr = there is none */
+    bool owns_faults;          /* every exit that no command has asked for is a crash */
+    bool has_compared;         /* the owner compares the data of the first cluster itself */
+    bool names_remarks;        /* the owner calls period_print_remarks() */
+    struct raft_json *remarks; /* of the last review; nullptr = they are not wanted */
+    size_t printed;            /* period_print() has seen this many lines */
+    struct clusters clusters;  /* in the order of their addition */
+    FILE *script;              /* its ledger (command/script_ledger.h); nullptr = there is none */
     size_t files_count;
     size_t files_room;
     struct period_file *files;
@@ -75,6 +78,10 @@ const struct raft_ledger_verdict *period_excuse_allowed(struct period *period,
 
 /* Complains of the crashes and violations of the last verdict, each only once. */
 void period_print(struct period *period, const struct call *call);
+
+/* Prints the warnings and notes of the last verdict and the last review, even with --quiet. In a
+ * test it prints nothing, because the test's verdict names them. */
+void period_print_remarks(const struct period *period);
 
 void period_finish(struct period *period);
 

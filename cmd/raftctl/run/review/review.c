@@ -3,6 +3,7 @@
 #include "review/review.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -18,6 +19,8 @@
 #include "view/usage.h"
 
 enum { REPORT_MS = 3000, RECHECK_NS = 10000000, ANSWER_MS = 30000 };
+
+#define OMITTED_NOTE "raftctl: note: in cluster %s, %s"
 
 static void review_unused_breakpoint(const struct call *call, const struct raft_break *breakpoint)
 {
@@ -88,8 +91,8 @@ static void await_exit_events(struct call *call)
 static void review_replicas(struct call *call, const char *key)
 {
     const struct replicas replicas = replicas_review(call, REPLICAS_QUICKLY);
-    test_close(key, replicas.omitted[0] != 0 ? RAFT_LEDGER_NOTE : RAFT_LEDGER_PASSED,
-               "raftctl: note: in cluster %s, %s", call->paths.name, replicas.omitted);
+    test_close(key, replicas.omitted[0] != 0 ? RAFT_LEDGER_NOTE : RAFT_LEDGER_PASSED, OMITTED_NOTE,
+               call->paths.name, replicas.omitted);
 }
 
 static void review_for_last_time(struct call *call)
@@ -182,7 +185,52 @@ static int require_entry(const struct call *call)
                           call->paths.name);
 }
 
+static bool lacks_member(const struct raft_view *view)
+{
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (replicas_find_obstacle(&view->nodes[i], REPLICAS_PATIENTLY) != nullptr) {
+            return true;
+        }
+    }
+    return false;
+}
+
+[[gnu::format(printf, 2, 3)]]
+static void add_remark(struct raft_json *remarks, const char *format, ...)
+{
+    char text[RAFT_LEDGER_TEXT_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    raft_text_vformat(text, sizeof text, format, arguments);
+    va_end(arguments);
+    raft_json_add_string(remarks, nullptr, text);
+}
+
+/* The supervisor enters a difference. */
+static void compare_replicas(struct call *call, struct raft_json *remarks)
+{
+    const struct replicas replicas = replicas_review(call, REPLICAS_QUICKLY);
+    if (remarks != nullptr && replicas.omitted[0] != '\0') {
+        add_remark(remarks, OMITTED_NOTE, call->paths.name, replicas.omitted);
+    }
+}
+
+static void add_idle_faults(const struct call *call, const char *list, const char *label,
+                            struct raft_json *remarks)
+{
+    const struct raft_json *texts = raft_json_get(raft_json_get(call->answer, "preview"), list);
+    for (size_t i = 0; i < raft_json_count(texts); i++) {
+        add_remark(remarks, "raftctl: %s: in cluster %s, %s", label, call->paths.name,
+                   raft_json_string_at(texts, i));
+    }
+}
+
 int review_cluster(struct call *call, enum review_depth depth)
+{
+    return review_with_remarks(call, depth, nullptr);
+}
+
+int review_with_remarks(struct call *call, enum review_depth depth, struct raft_json *remarks)
 {
     mistakes_forgive_nodes(call);
 
@@ -199,15 +247,24 @@ int review_cluster(struct call *call, enum review_depth depth)
     (void)unlink(marker);
 
     await_exit_events(call);
+
+    /* A caller that has compared the data itself has not named the members that it could not ask.
+     */
+    bool has_gap = remarks != nullptr && lacks_member(call->view);
     if (depth == REVIEW_LAST) {
         review_for_last_time(call);
-    } else if (depth != REVIEW_EVENTS) {
-        (void)replicas_review(call, REPLICAS_QUICKLY); /* The supervisor enters a difference. */
+    } else if (depth != REVIEW_EVENTS || has_gap) {
+        compare_replicas(call, remarks);
     }
 
     struct raft_json *request = request_new(call, "audit");
     raft_json_add_bool(request, "begins_test", depth == REVIEW_ENTRY);
     raft_json_add_bool(request, "ends_test", depth == REVIEW_TEST);
+    raft_json_add_bool(request, "previews", remarks != nullptr);
     code = send_to_supervisor(call, request, ANSWER_MS, &call->answer);
+    if (code == EXIT_DONE && remarks != nullptr) {
+        add_idle_faults(call, "missed_clients", "warning", remarks);
+        add_idle_faults(call, "client_remarks", "note", remarks);
+    }
     return code == EXIT_DONE && depth == REVIEW_LAST ? require_entry(call) : code;
 }
