@@ -249,6 +249,23 @@ END
   assert_line --regexp '^# .*wait term>=1000 .* still running'
 }
 
+@test "a script that is left in the background fails the test, unless the test kills it" {
+  write_tests my.bats << 'END'
+setup() {
+  cluster_up 1
+  mkfifo "$BATS_TEST_TMPDIR/out"
+  env "${RAFTCTL_BIN:-raftctl}" run - <<< 'wait term>=1000 -t 10m' > "$BATS_TEST_TMPDIR/out" 3>&- &
+  read -r _ < "$BATS_TEST_TMPDIR/out"
+}
+teardown() { cluster_down; }
+ATtest "forgets" { :; }
+ATtest "kills" { kill $!; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_line --regexp '^# .*run - was still running'
+  assert_line 'ok 2 kills'
+}
+
 @test "an assert that has failed in the background fails the test, unless the test has seen that" {
   write_tests my.bats << 'END'
 setup() { cluster_up 1; }

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "children/child.h"
 #include "children/exit_watcher.h"
+#include "command/judging.h"
 
 enum { READ_BYTES = 4096 };
 
@@ -93,6 +94,10 @@ static int take_signal(void *context, int signal)
     bool is_first = child->signal == 0;
     child->signal = signal;
     child->signals_count++;
+    if (child->is_withdrawable) {
+        judging_end(EXIT_SIGNAL + signal);
+    }
+
     if (!is_first) {
         return SIGKILL;
     }

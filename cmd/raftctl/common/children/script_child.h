@@ -17,6 +17,7 @@ struct script_child {
     int signals;            /* a signalfd */
     int signal;             /* the last signal that this process has caught; 0 = none */
     uint32_t signals_count; /* that it has caught so far */
+    bool is_withdrawable;   /* a signal closes this process's entry at once (command/judging.h) */
     FILE *shown;            /* where output goes as it comes; nullptr = nowhere */
     char *output; /* of the last command, terminated; what is beyond the bound is left out */
     size_t bytes;

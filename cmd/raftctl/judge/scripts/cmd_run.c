@@ -368,6 +368,7 @@ static int run_script(struct call *call)
 {
     const char *timeout = options_text(&call->options, "timeout", nullptr);
     struct script_run run = {.call = call,
+                             .child.is_withdrawable = true,
                              .child.shown = call->json || call->quiet ? nullptr : stdout};
 
     read_script(call, &run.script);

@@ -238,21 +238,42 @@ static bool belongs_to_job(const struct leftover *process, struct test_jobs jobs
     return false;
 }
 
+/* A script that has got a signal still runs until its present command has ended. */
+static bool has_withdrawn(pid_t pid)
+{
+    bool is_closed = false;
+    struct raft_ledger ledger = test_read_ledger();
+    for (size_t i = 0; i < ledger.count; i++) {
+        if (judging_is_of(ledger.lines[i].key, pid)) {
+            is_closed = ledger.lines[i].mark == RAFT_LEDGER_PASSED;
+        }
+    }
+
+    raft_ledger_finish(&ledger);
+    return is_closed;
+}
+
 static void record_running_checks(struct test_jobs jobs, bool is_last)
 {
     struct leftovers found = find_processes();
     for (const struct leftover *at = found.list; at != nullptr && at < found.list + found.count;
          at++) {
         /* chaos runs until the end of many tests, and warns if it has made no fault. */
-        bool is_check = at->command == &command_wait || at->command == &command_assert;
+        bool is_script = at->command == &command_run;
+        bool is_check = is_script || at->command == &command_wait || at->command == &command_assert;
         if (!is_check || at->is_nested || !(is_last || belongs_to_job(at, jobs))) {
+            continue;
+        }
+
+        if (has_withdrawn(at->pid)) {
             continue;
         }
 
         char key[64];
         raft_text_format(key, sizeof key, "running-%d-%" PRIu64, at->pid, at->start_ticks);
-        test_close(key, RAFT_LEDGER_UNKNOWN,
-                   "%s was still running, so it has checked nothing; " ADVICE, at->line);
+        test_close(key, RAFT_LEDGER_UNKNOWN, "%s was still running, so it %s " ADVICE, at->line,
+                   is_script ? "has not passed; kill it if it is only a workload, or else"
+                             : "has checked nothing;");
     }
     free(found.list);
 }

@@ -3,10 +3,10 @@
  * The raftctl processes that a bats or pytest test has left, found by RAFTCTL_HOME in their
  * environment.
  *
- * A check (wait, assert or chaos) in the background has tested nothing unless the test collects its
- * exit code. Only the test's shell or interpreter knows whether it has, so the library passes the
- * "jobs" that were not collected, each as "PID=EXIT_CODE", or as "PID=" if it still runs. A job may
- * be the check itself, or an ancestor such as a subshell.
+ * A check (wait, assert, run or chaos) in the background has tested nothing unless the test
+ * collects its exit code. Only the test's shell or interpreter knows whether it has, so the library
+ * passes the "jobs" that were not collected, each as "PID=EXIT_CODE", or as "PID=" if it still
+ * runs. A job may be the check itself, or an ancestor such as a subshell.
  */
 #ifndef RAFTCTL_VERDICT_LEFTOVERS_H
 #define RAFTCTL_VERDICT_LEFTOVERS_H

@@ -248,8 +248,7 @@ int review_with_remarks(struct call *call, enum review_depth depth, struct raft_
 
     await_exit_events(call);
 
-    /* A caller that has compared the data itself has not named the members that it could not ask.
-     */
+    /* A caller that has compared the data itself has not named the absent members. */
     bool has_gap = remarks != nullptr && lacks_member(call->view);
     if (depth == REVIEW_LAST) {
         review_for_last_time(call);
