@@ -22,7 +22,7 @@ import shutil
 import subprocess
 import time
 import warnings
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -197,6 +197,22 @@ class _Failures:
                 f"{report.nodeid}\n{reason}\n\n{output}", encoding="utf-8", errors="replace")
 
 
+class _FailedSession:
+    """A plugin that keeps the verdict of a shared home an error. pytest reports it in the teardown
+    of the last test, and would excuse it if that test is marked xfail."""
+
+    def __init__(self, verdict: str) -> None:
+        self._verdict = verdict
+
+    def _fail_teardown(self) -> Generator[None, Any, None]:
+        report = (yield).get_result()
+        if report.when == "teardown" and not report.failed:
+            report.outcome, report.longrepr = "failed", self._verdict
+            vars(report).pop("wasxfail", None)
+
+    pytest_runtest_makereport = pytest.hookimpl(hookwrapper=True, tryfirst=True)(_fail_teardown)
+
+
 def _provide_home(request: pytest.FixtureRequest,
                   tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """A home without a cluster in it. It is reviewed and deleted after its last test."""
@@ -221,6 +237,9 @@ def _provide_home(request: pytest.FixtureRequest,
         process.kill()  # raftctl has ended all but those with another environment.
         process.wait()
     shutil.rmtree(home, ignore_errors=True)
+
+    if end.returncode != 0 and request.scope == "session":
+        request.config.pluginmanager.register(_FailedSession(end.stdout + end.stderr))
 
     # A JUnit report has no output, so raftctl's own reason is an error even after a failure.
     if end.returncode != 0:

@@ -239,3 +239,21 @@ END
   echo 'program: /usr/bin/python3 raft.py' >> shop/raftctl.yaml
   run -0 "${user[@]}" "$RAFTCTL_BIN" test 1 -- raftctl put a 1
 }
+
+@test "a last test with xfail does not excuse the verdict of pytest's shared cluster" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+import pytest
+
+@pytest.fixture(scope="module")
+def typo(session_cluster): session_cluster.run("load", "--rte", 50)
+
+def test_first(typo): pass
+
+@pytest.mark.xfail
+def test_last(): assert False
+END
+  run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes
+  assert_output --partial '1 passed, 1 xfailed, 1 error'
+  assert_output --partial 'allow warning'
+}
