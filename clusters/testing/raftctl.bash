@@ -11,7 +11,8 @@
 #   cluster_up [N] [OPTION..] runs `raftctl up` with the project's raftctl.yaml, and waits for a leader
 #   cluster_down              stops the test's commands and clusters, and removes its home. It fails the test after
 #                             a violated invariant, a crash or a warning (see `raftctl help allow`), and if a
-#                             process, a socket or a lock is left. It keeps the logs of a failed test
+#                             process, a socket or a lock is left. It keeps the logs of a failed test. If the teardown
+#                             does not call it, it runs after the teardown
 #   cluster_proxy NAME        starts `raftctl proxy NAME` until cluster_down, and prints its addresses
 #   leader, followers         print the name of the leader, or the names of the followers
 #   node_pid NODE             the pid of a node
@@ -60,6 +61,23 @@ cluster_home() {
   # bats runs each test in its own process, and setup_file in one that outlives the tests of the file.
   [[ $0 != */bats-exec-* ]] || export RAFTCTL_OWNER=$$
   [[ -z ${RAFTCTL_TEST_TIMEOUT:-} ]] || export RAFTCTL_TIMEOUT=$RAFTCTL_TEST_TIMEOUT
+  _raftctl_ensure_down
+}
+
+# Only cluster_down gives the verdict, so it runs after the teardown that belongs to this home if nothing has called it.
+_raftctl_ensure_down() {
+  local teardown
+  case $0 in
+  */bats-exec-test) teardown=teardown ;;
+  */bats-exec-file) teardown=teardown_file ;;
+  */bats-exec-suite) teardown=teardown_suite ;;
+  *) return 0 ;;
+  esac
+
+  # The usual teardown needs no trap. The trap has one line, for the same reason as that of a scope.
+  [[ $(declare -f $teardown) != *cluster_down* ]] || return 0
+  # shellcheck disable=SC2064
+  trap "[[ \${FUNCNAME:-} != $teardown || ! -d \${CLUSTER_HOME:-} ]] || cluster_down || true; ${_RAFTCTL_LEAVE:-}" RETURN
 }
 
 cluster_up() {

@@ -54,7 +54,10 @@ _raftctl_enter_scope() {
   _RAFTCTL_REVIEW=(env "RAFTCTL_HOME=$RAFTCTL_HOME" "RAFTCTL_TEST_WARNINGS=$RAFTCTL_TEST_WARNINGS" "RAFTCTL_TEST_SCOPE=$$"
     "$(type -P "${RAFTCTL_BIN:-raftctl}")" review)
   "${_RAFTCTL_REVIEW[@]}" enter
-  trap '[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { [[ $_RAFTCTL_LAST != teardown || -n ${BATS_TEST_COMPLETED:-} ]] || _raftctl_save_failure "${_RAFTCTL_LIST%/*}"; LC_ALL=C jobs -l > "$_RAFTCTL_LIST" || _RAFTCTL_DISCARDED=--lost-jobs; _RAFTCTL_FOUND=$("${_RAFTCTL_REVIEW[@]}" leave --title="${BATS_TEST_DESCRIPTION:-${BATS_TEST_FILENAME##*/}}" ${_RAFTCTL_DISCARDED:-} $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST")) || _raftctl_fail_test; } 2> /dev/null || true' RETURN
+  # shellcheck disable=SC2016 # The trap expands it.
+  _RAFTCTL_LEAVE='[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { [[ $_RAFTCTL_LAST != teardown || -n ${BATS_TEST_COMPLETED:-} ]] || _raftctl_save_failure "${_RAFTCTL_LIST%/*}"; LC_ALL=C jobs -l > "$_RAFTCTL_LIST" || _RAFTCTL_DISCARDED=--lost-jobs; _RAFTCTL_FOUND=$("${_RAFTCTL_REVIEW[@]}" leave --title="${BATS_TEST_DESCRIPTION:-${BATS_TEST_FILENAME##*/}}" ${_RAFTCTL_DISCARDED:-} $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST")) || _raftctl_fail_test; } 2> /dev/null || true'
+  # shellcheck disable=SC2064
+  trap "$_RAFTCTL_LEAVE" RETURN
 }
 
 # This runs when a new shell reads its BASH_ENV, and not when the library is loaded.

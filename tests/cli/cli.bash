@@ -80,8 +80,9 @@ _raftctl_finish() {
   return $status
 }
 
-# Without a verdict, they need no scopes either.
+# Without a verdict, they need no scopes either, and no cluster_down that they do not call.
 _raftctl_pass_on_scopes() { :; }
+_raftctl_ensure_down() { :; }
 
 # For the body of a loop that waits for a condition. Without it the loop uses a whole core.
 poll_pause() { sleep 0.05; }

@@ -299,3 +299,17 @@ END
   assert_line --regexp '^# .*assert down n1 failed unnoticed'
   refute_line --regexp 'no-leader .*failed unnoticed'
 }
+
+@test "a home gets its verdict even if its teardown does not call cluster_down" {
+  write_tests own.bats << 'END'
+ATtest "typo" { cluster_home; raftctl load --rte 50 || true; }
+ATtest "correct" { cluster_up 1; }
+END
+  write_tests shared.bats << 'END'
+setup_file() { cluster_home; raftctl load --rte 50 || true; }
+teardown() { cluster_down; }
+ATtest "shares" { true; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap own.bats shared.bats
+  assert_equal "$(results)" "not ok 1 typo,ok 2 correct,ok 3 shares,not ok 4 teardown_file failed"
+}
