@@ -381,15 +381,7 @@ void raft_audit_inspect(struct raft_supervisor *supervisor)
 
 static void note_uncompared_data(const struct raft_supervisor *supervisor)
 {
-    static struct raft_recipe recipe; /* static because it is large */
-    const struct raft_spec *spec = &supervisor->spec;
     char text[256];
-    if (!raft_spec_has_servers(spec) || raft_spec_is_connected(spec) || spec->nodes_count < 2 ||
-        raft_recipe_read(spec, "recipe", &recipe, text, sizeof text) != RAFT_OK ||
-        recipe.hash.source == RAFT_RECIPE_NONE) {
-        return;
-    }
-
     raft_text_format(text, sizeof text,
                      "raftctl: note: the data of cluster %s was not compared: it has stopped "
                      "without a down of this test",
@@ -398,10 +390,33 @@ static void note_uncompared_data(const struct raft_supervisor *supervisor)
     tell_test(supervisor, &(struct raft_ledger_line){RAFT_LEDGER_NOTE, key.text, .text = text});
 }
 
+/* Tells the test what was not checked on servers. */
+static void note_limits(const struct raft_supervisor *supervisor)
+{
+    static struct raft_recipe recipe; /* static because it is large */
+    const struct raft_spec *spec = &supervisor->spec;
+    char text[256];
+    if (!raft_spec_has_servers(spec) || raft_spec_is_connected(spec) ||
+        raft_recipe_read(spec, "recipe", &recipe, text, sizeof text) != RAFT_OK) {
+        return;
+    }
+
+    if (spec->nodes_count > 1 && recipe.hash.source != RAFT_RECIPE_NONE) {
+        note_uncompared_data(supervisor);
+    }
+
+    if (recipe.stops_children) {
+        raft_text_format(text, sizeof text,
+                         "raftctl: note: in cluster %s, " RAFT_RECIPE_UNSEEN_CRASHES,
+                         supervisor->paths.name);
+        tell_test(supervisor, &(struct raft_ledger_line){RAFT_LEDGER_NOTE, .text = text});
+    }
+}
+
 void raft_audit_end(struct raft_supervisor *supervisor)
 {
     raft_audit_inspect(supervisor);
-    note_uncompared_data(supervisor);
+    note_limits(supervisor);
 
     const struct entry_key key = make_key(supervisor, "checks");
     enter(supervisor, (struct raft_ledger_line){.mark = RAFT_LEDGER_PASSED, .key = key.text},

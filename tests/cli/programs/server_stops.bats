@@ -27,4 +27,8 @@ END
   raftctl logs n1 | grep 'the child has exited with 0'
   run -0 raftctl events
   refute_output --partial 'program failed'
+
+  # Only the server learns how its child ends, so the verdict names that limit.
+  run -0 raftctl review end
+  assert_output --partial 'does not see crashes'
 }
