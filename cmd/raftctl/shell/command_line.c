@@ -65,6 +65,18 @@ static bool removes_member(const struct call *call)
            (strcmp(call->argv[0], "remove") == 0 || strcmp(call->argv[0], "replace") == 0);
 }
 
+/* Returns whether the command is a fault or an operation that may cost acknowledged writes. */
+static bool endangers_writes(const struct call *call)
+{
+    const struct command *command = call->command;
+    if (command_has(command, COMMAND_FAULT_RULES)) {
+        return command != &command_heal;
+    }
+
+    return command == &command_kill || command == &command_stop || command == &command_restart ||
+           command == &command_pause || (command == &command_member && changes_cluster(call));
+}
+
 int command_line_run(struct call *call, int argc, char **argv)
 {
     test_home_note_use(TEST_USE_ANY);
@@ -105,6 +117,15 @@ int command_line_run(struct call *call, int argc, char **argv)
     }
     if (removes_member(call)) {
         review_before_removal(call);
+    }
+
+    /* A correct test may go on after chaos, so this is no warning. */
+    if (endangers_writes(call) && test_forget(TEST_STEP_WRITERS_ENDED)) {
+        test_close(
+            nullptr, RAFT_LEDGER_NOTE,
+            "raftctl: note: chaos --faults none reached its time limit before \"%s\", so it "
+            "has not checked its writes from there on; to cover the whole test, use --for 1h",
+            judging_describe(argc, argv).text);
     }
 
     judging_begin(call, argc, argv);

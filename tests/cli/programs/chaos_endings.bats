@@ -77,6 +77,28 @@ results() { grep -E '^(not )?ok' <<< "$output" | paste -sd,; }
   assert_output --partial 'before the last fault or restart'
 }
 
+@test "chaos without faults does not count a fault before its first write" {
+  cluster_up 3 --timing fast
+  mkfifo go
+  { cat go; exec "$RAFTCTL_BIN" chaos --faults none --clients 2 --for 1h; } &> out 3>&- &
+  pid=$!
+  raftctl restart n1
+  raftctl restart n2
+  : > go
+  raftctl wait commit+50
+  raftctl kill n3
+  kill $pid
+  expect_exit 0
+  assert_output --partial $'faults tried: 1 crash, 0 pause, 0 partition, 0 link\n'
+  assert_output --regexp 'PASSED.*a fault before the first acknowledged write'
+}
+
+@test "a test passes with a note if a fault follows the time limit of chaos" {
+  local script='raftctl chaos --faults none --clients 1 --for 0.1 && raftctl heal && raftctl restart n1'
+  run -0 as_user "$RAFTCTL_BIN" test 1 -- sh -c "$script"
+  assert_output --partial 'time limit before "raftctl restart n1"'
+}
+
 @test "chaos without faults counts those of the user, and leaves them in place" {
   cluster_up 5 --timing fast
   start_chaos --faults none --clients 2

@@ -35,6 +35,7 @@
 #include "chaos/setup.h"
 #include "chaos/user_faults.h"
 #include "chaos/watch.h"
+#include "command/test_warnings.h"
 #include "inject/disk_faults.h"
 #include "output/output_file.h"
 #include "spec/spec_faults.h"
@@ -496,7 +497,15 @@ static int run_part(struct call *call, struct chaos_parts *parts)
     if (code == EXIT_DONE) {
         code = start_clients(&chaos, clients, for_ms);
     }
-    code = chaos_finish(&chaos, code == EXIT_DONE ? play(&chaos, for_ms) : code);
+    if (code == EXIT_DONE) {
+        code = play(&chaos, for_ms);
+    }
+
+    /* The test may rely on these writers for a later fault, whose command then adds a note. */
+    if (chaos_goes_on(&chaos, code) && chaos_checks_user_faults(&chaos)) {
+        (void)test_repeats(TEST_STEP_WRITERS_ENDED); /* It only takes a note. */
+    }
+    code = chaos_finish(&chaos, code);
 
     parts->had_writes |= chaos_first_acked_ms(&chaos) != 0;
     chaos_writers_finish(&chaos.writers);
@@ -537,6 +546,8 @@ static bool await_restore(struct call *call, const struct read_listener *listene
 static int run_chaos(struct call *call)
 {
     struct chaos_parts parts = {.left_ms = options_number(&call->options, "for", FOR_DEFAULT_MS)};
+    (void)test_forget(TEST_STEP_WRITERS_ENDED); /* This run replaces an earlier one, if any. */
+
     int code = run_part(call, &parts);
     while (parts.awaits_restore && await_restore(call, &parts.listener)) {
         code = run_part(call, &parts);

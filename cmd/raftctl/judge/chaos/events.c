@@ -37,25 +37,53 @@ bool chaos_record_next(struct raft_archive *record, struct raft_shm_event *event
     return false;
 }
 
-static void count_user_fault(struct chaos *chaos, const struct raft_shm_event *event)
+static bool begins_fault(const struct raft_shm_event *event)
+{
+    if (event->type == RAFT_SHM_EVENT_FAULT) {
+        return event->fault.is_made && !event->fault.is_of_clients;
+    }
+    if (event->data.change == RAFT_SHM_CHANGE_NEEDED_NODE) {
+        return event->needed_node.is_process != 0;
+    }
+
+    return event->type == RAFT_SHM_EVENT_PROCESS &&
+           (event->process.state == RAFT_SHM_PROCESS_STOPPING ||
+            event->process.state == RAFT_SHM_PROCESS_PAUSED ||
+            event->data.down == RAFT_SHM_DOWN_BY_KILL);
+}
+
+/* Returns the time before which a fault cannot have harmed a write that this run checks. */
+static uint64_t find_first_write_ns(const struct chaos *chaos)
+{
+    if (!chaos_checks_user_faults(chaos) || chaos->since_ns == UINT64_MAX) {
+        return 0;
+    }
+
+    uint64_t acked_ms = chaos_first_acked_ms(chaos);
+    return acked_ms != 0 ? chaos_wall_ns(chaos, acked_ms) : UINT64_MAX;
+}
+
+/* Returns the count to which the event belongs; nullptr = it is no fault. */
+static uint64_t *find_count(struct chaos *chaos, const struct raft_shm_event *event)
 {
     if (event->type == RAFT_SHM_EVENT_FAULT && event->fault.is_made) {
-        chaos->made[raft_fault_kind_stored(event->data.kind)]++;
+        return &chaos->made[raft_fault_kind_stored(event->data.kind)];
     }
 
     if (event->type != RAFT_SHM_EVENT_PROCESS || event->data.change == RAFT_SHM_CHANGE_WATCHER) {
-        return;
+        return nullptr;
+    }
+
+    if (event->process.state == RAFT_SHM_PROCESS_PAUSED) {
+        return &chaos->made[RAFT_FAULT_PAUSE];
     }
 
     bool is_asked = event->data.down == RAFT_SHM_DOWN_ASKED;
-    if (event->process.state == RAFT_SHM_PROCESS_PAUSED) {
-        chaos->made[RAFT_FAULT_PAUSE]++;
-    } else if (event->data.down == RAFT_SHM_DOWN_BY_KILL ||
-               (is_asked && event->process.exit_signal == SIGKILL)) {
-        chaos->made[RAFT_FAULT_CRASH]++;
-    } else if (is_asked) {
-        chaos->stops++;
+    if (event->data.down == RAFT_SHM_DOWN_BY_KILL ||
+        (is_asked && event->process.exit_signal == SIGKILL)) {
+        return &chaos->made[RAFT_FAULT_CRASH];
     }
+    return is_asked ? &chaos->stops : nullptr;
 }
 
 void chaos_record_user_faults(struct chaos *chaos)
@@ -67,10 +95,23 @@ void chaos_record_user_faults(struct chaos *chaos)
     memset(chaos->made, 0, sizeof chaos->made);
     chaos->stops = 0;
 
-    struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
-    struct raft_shm_event event;
-    while (chaos_record_next(record, &event)) {
-        count_user_fault(chaos, &event);
+    /* A fault may come after the start of this process, and yet before chaos->run_seq. */
+    uint64_t first_write_ns = find_first_write_ns(chaos);
+    struct raft_archive *record =
+        chaos_record_open(chaos, first_write_ns != 0 ? 0 : chaos->run_seq);
+    struct raft_archive_item item;
+    while (raft_archive_next(record, &item)) {
+        if (item.kind != RAFT_ARCHIVE_EVENT) {
+            continue;
+        }
+
+        uint64_t *count = find_count(chaos, &item.event);
+        if (item.real < first_write_ns) {
+            bool is_fault = count != nullptr || begins_fault(&item.event);
+            chaos->has_early_fault |= is_fault && item.real >= chaos->since_ns;
+        } else if (count != nullptr) {
+            (*count)++;
+        }
     }
     raft_archive_close(&record);
 }
@@ -94,13 +135,24 @@ void chaos_record_omit_idle_faults(struct chaos *chaos)
 
     /* The event NO_EFFECT follows that of the fault's end. */
     struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
-    struct raft_shm_event event;
+    struct raft_archive_item item;
+    uint64_t first_write_ns = find_first_write_ns(chaos);
+    uint64_t early_id = 0; /* The faults up to this one were never counted. */
     uint64_t *made = nullptr;
     uint64_t idle = 0;
-    while (chaos_record_next(record, &event)) {
-        if (event.type == RAFT_SHM_EVENT_FAULT) {
-            made = &chaos->made[raft_fault_kind_stored(event.data.kind)];
-        } else if (event.data.change == RAFT_SHM_CHANGE_NO_EFFECT && made != nullptr && *made > 0) {
+    while (raft_archive_next(record, &item)) {
+        const struct raft_shm_event *event = &item.event;
+        if (item.kind != RAFT_ARCHIVE_EVENT) {
+            continue;
+        }
+
+        if (event->type == RAFT_SHM_EVENT_FAULT && item.real < first_write_ns) {
+            early_id = MAX(early_id, event->fault.id);
+        } else if (event->type == RAFT_SHM_EVENT_FAULT) {
+            uint64_t *count = &chaos->made[raft_fault_kind_stored(event->data.kind)];
+            made = event->fault.id > early_id ? count : nullptr;
+        } else if (event->data.change == RAFT_SHM_CHANGE_NO_EFFECT && made != nullptr &&
+                   *made > 0) {
             (*made)--;
             idle++;
         }
@@ -115,21 +167,6 @@ void chaos_record_omit_idle_faults(struct chaos *chaos)
     }
 }
 
-static bool begins_fault(const struct raft_shm_event *event)
-{
-    if (event->type == RAFT_SHM_EVENT_FAULT) {
-        return event->fault.is_made && !event->fault.is_of_clients;
-    }
-    if (event->data.change == RAFT_SHM_CHANGE_NEEDED_NODE) {
-        return event->needed_node.is_process != 0;
-    }
-
-    return event->type == RAFT_SHM_EVENT_PROCESS &&
-           (event->process.state == RAFT_SHM_PROCESS_STOPPING ||
-            event->process.state == RAFT_SHM_PROCESS_PAUSED ||
-            event->data.down == RAFT_SHM_DOWN_BY_KILL);
-}
-
 uint64_t chaos_first_acked_ms(const struct chaos *chaos)
 {
     uint64_t of_writers = chaos->writers.first_acked_ms;
@@ -140,7 +177,7 @@ uint64_t chaos_first_acked_ms(const struct chaos *chaos)
 
 bool chaos_record_has_missed_fault(const struct chaos *chaos)
 {
-    if (!chaos_is_passive(chaos) || (chaos->clients == nullptr && !chaos->writers.is_listed)) {
+    if (!chaos_checks_user_faults(chaos)) {
         return false;
     }
 
@@ -155,8 +192,7 @@ bool chaos_record_has_missed_fault(const struct chaos *chaos)
     }
     raft_archive_close(&record);
 
-    uint64_t acked_ms = chaos_first_acked_ms(chaos);
-    return last_ns != 0 && (acked_ms == 0 || chaos_wall_ns(chaos, acked_ms) > last_ns);
+    return last_ns != 0 && last_ns < find_first_write_ns(chaos);
 }
 
 static void add_notes(const struct chaos *chaos, uint64_t counts[RAFT_SITUATION_COUNT])
@@ -181,13 +217,14 @@ static void add_event(const struct raft_shm_event *event, uint64_t counts[RAFT_S
         counts[RAFT_SITUATION_SNAPSHOT_TAKEN]++;
     } else if (is_trace && event->trace.code == RAFT_TRACE_SNAPSHOT_INSTALLED) {
         counts[RAFT_SITUATION_SNAPSHOT_INSTALLED]++;
-    } else if (event->data.change == RAFT_SHM_CHANGE_POWER_CUT && event->power_cut.files > 0) {
-        counts[RAFT_SITUATION_DATA_LOST]++;
     }
 }
 
-static void count_situations(const struct chaos *chaos, uint64_t counts[RAFT_SITUATION_COUNT])
+/* Returns whether the power was cut under the run's writes, with or without a loss. */
+static bool count_situations(const struct chaos *chaos, uint64_t counts[RAFT_SITUATION_COUNT])
 {
+    uint64_t first_write_ns = find_first_write_ns(chaos);
+    bool has_cut = chaos_has_cut_power(chaos);
     struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
     struct raft_archive_item item;
 
@@ -198,19 +235,30 @@ static void count_situations(const struct chaos *chaos, uint64_t counts[RAFT_SIT
     }
 
     while (raft_archive_next(record, &item)) {
-        if (item.kind == RAFT_ARCHIVE_EVENT) {
-            add_event(&item.event, counts);
-        } else if (item.kind == RAFT_ARCHIVE_GAP) {
+        if (item.kind == RAFT_ARCHIVE_GAP) {
             run_warn(chaos->call, &item.gap);
         }
+        if (item.kind != RAFT_ARCHIVE_EVENT) {
+            continue;
+        }
+
+        add_event(&item.event, counts);
+        if (item.event.data.change == RAFT_SHM_CHANGE_POWER_CUT && item.real >= first_write_ns) {
+            has_cut = true;
+            if (item.event.power_cut.files > 0) {
+                counts[RAFT_SITUATION_DATA_LOST]++;
+            }
+        }
     }
+
     raft_archive_close(&record);
+    return has_cut;
 }
 
-static const char *explain_no_loss(const struct chaos *chaos)
+static const char *explain_no_cut(const struct chaos *chaos)
 {
-    if (chaos_has_cut_power(chaos)) {
-        return COVERAGE_NO_LOSS;
+    if (chaos_is_passive(chaos)) {
+        return "requires up --disk-faults, and kill --power after the first write";
     }
     if ((chaos->plan.disks & CHAOS_CUTS) != 0) {
         return "try a longer --for";
@@ -250,9 +298,10 @@ static const char *explain_no_install(const struct chaos *chaos, const struct co
 
 struct coverage chaos_record_coverage(const struct chaos *chaos)
 {
-    struct coverage coverage = {.advice[RAFT_SITUATION_DATA_LOST] = explain_no_loss(chaos)};
+    struct coverage coverage = {};
     const char **advice = coverage.advice;
-    count_situations(chaos, coverage.counts);
+    bool has_cut = count_situations(chaos, coverage.counts);
+    advice[RAFT_SITUATION_DATA_LOST] = has_cut ? COVERAGE_NO_LOSS : explain_no_cut(chaos);
     if (chaos_runs_servers(chaos)) {
         return coverage;
     }

@@ -14,7 +14,8 @@ struct raft_archive *chaos_record_open(const struct chaos *chaos, uint64_t seq);
 /* Returns false after the last event. Skips gaps: chaos_record_coverage() warns of them. */
 bool chaos_record_next(struct raft_archive *record, struct raft_shm_event *event);
 
-/* Counts the faults of the user in chaos->made and chaos->stops, if the run makes none itself. */
+/* Counts the faults of the user in chaos->made and chaos->stops, if the run makes none itself. One
+ * before the first acknowledged write only sets chaos->has_early_fault. */
 void chaos_record_user_faults(struct chaos *chaos);
 
 /* Notes the counts that the nodes have before the run. */

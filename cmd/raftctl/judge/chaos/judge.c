@@ -202,6 +202,11 @@ void chaos_judge_tell_test(const struct chaos *chaos)
         return;
     }
 
+    /* Test runners hide the output of a test that passes. */
+    if (code == EXIT_DONE && chaos->has_early_fault) {
+        judging_close(RAFT_LEDGER_NOTE, "note: " CHAOS_EARLY_FAULT "; " CHAOS_LATE_ADVICE);
+    }
+
     if (code == EXIT_DONE || is_exit_code_watched(chaos)) {
         return;
     }

@@ -18,6 +18,7 @@ bool chaos_has_violation_after_edit(const struct chaos *chaos);
 void chaos_judge_tell_test(const struct chaos *chaos);
 
 #define CHAOS_LATE_WRITES "no write was acknowledged before the last fault or restart"
+#define CHAOS_EARLY_FAULT "a fault before the first acknowledged write was not counted as tried"
 #define CHAOS_LATE_ADVICE "after starting chaos, run raftctl wait commit+10"
 
 #endif

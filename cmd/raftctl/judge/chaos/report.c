@@ -9,6 +9,7 @@
 #include "chaos/events.h"
 #include "chaos/final/snapshots.h"
 #include "chaos/final/steps.h"
+#include "chaos/judge.h"
 #include "chaos/planned/rows.h"
 #include "chaos/random/disks.h"
 #include "chaos/setup.h"
@@ -509,6 +510,13 @@ void chaos_report(struct chaos *chaos)
         report_detail(chaos, not_checked, "not checked:", "crash",
                       "no node has written a file in its data directory, so none was killed (use "
                       "--faults all to kill them anyway)");
+    }
+    if (chaos->has_early_fault) {
+        report_detail(chaos, not_checked, "not checked:", "early_faults",
+                      CHAOS_EARLY_FAULT "; " CHAOS_LATE_ADVICE);
+    }
+    if (chaos->recipe != nullptr && chaos->recipe->stops_children) {
+        report_fact(chaos, not_checked, "not checked:", "children", RAFT_RECIPE_UNSEEN_CRASHES);
     }
     report_missed_traffic(chaos, not_checked);
     if (chaos->has_undone_user_faults) {

@@ -140,6 +140,7 @@ struct chaos {
     uint64_t
         since_ns; /* raft_shm_wall() from which the writes of a passive run must cover faults */
     bool has_missed_fault; /* the user's last fault came before the first acknowledged write */
+    bool has_early_fault;  /* any of the user's faults did */
     char wrong_text[4096]; /* the same in words */
     struct {
         uint64_t until_ms;              /* when it runs again; 0 = it runs */
@@ -186,6 +187,12 @@ static inline uint32_t chaos_count_situations(const struct chaos *chaos)
 static inline bool chaos_is_passive(const struct chaos *chaos)
 {
     return chaos->faults == 0 && chaos->plan.disks == 0 && !chaos->plan.has_clocks;
+}
+
+/* Returns whether the run is passive, and reads its writes back after the faults of the user. */
+static inline bool chaos_checks_user_faults(const struct chaos *chaos)
+{
+    return chaos_is_passive(chaos) && (chaos->clients != nullptr || chaos->writers.is_listed);
 }
 
 /* Returns whether the run has ended early only for a restore, after which it begins anew. */

@@ -250,6 +250,9 @@ static void print_limits(const struct chaos *chaos)
     if (chaos->user_fault[0] != 0) {
         printf("; it had a fault that this run has not made");
     }
+    if (chaos->has_early_fault) {
+        printf("; " CHAOS_EARLY_FAULT);
+    }
     if (chaos->lacks_links) {
         printf("; no link was cut");
     }
