@@ -57,6 +57,19 @@ const struct command command_proxy = {
     .run = run_proxy,
 };
 
+/* The view is older than the description, which may have lost a node whose addition was undone. */
+static void drop_removed_nodes(struct addresses *addresses)
+{
+    struct raft_target *nodes = &addresses->nodes;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        if (raft_spec_find(&addresses->spec, nodes->ids[i]) != nullptr) {
+            nodes->ids[count++] = nodes->ids[i];
+        }
+    }
+    nodes->count = count;
+}
+
 static void find_addresses(const struct call *call, struct addresses *addresses)
 {
     char targets[ARGUMENTS_TEXT] = "all";
@@ -67,6 +80,10 @@ static void find_addresses(const struct call *call, struct addresses *addresses)
 
     must(call_spec(call, &addresses->spec));
     must(call_target(call, targets, &addresses->nodes));
+    if (call->argc == 1) {
+        drop_removed_nodes(addresses);
+    }
+
     addresses->format = options_text(&call->options, "format", nullptr);
     addresses_prepare(call, addresses);
 
