@@ -87,7 +87,7 @@ END
   write_tests my.bats << 'END'
 setup_file() { cluster_up 2 -f store.yaml; }
 teardown_file() { cluster_down; }
-rivals() { rm -f claimed; echo "$1" > rival; until [ -e claimed ]; do poll_pause; done; }
+rivals() { rm -f led-*; echo "$1" > rival; until [[ -e led-$1-1 && -e led-$1-2 ]]; do poll_pause; done; }
 ATtest "allows" { raftctl allow violation; rivals 1; }
 ATtest "persists" { raftctl restart n2; rivals 1; }
 ATtest "recurs" { rivals 2; }
