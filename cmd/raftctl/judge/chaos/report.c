@@ -341,8 +341,8 @@ static void report_overlap(const struct chaos *chaos, struct raft_json *json)
 
     printf("longest overlap: ");
     if (overlap->least > 0) {
-        printf("two nodes both led for at least %s (raftctl timeline lists the overlaps; to "
-               "fail on one, run raftctl assert overlap=0)\n",
+        printf("two nodes both led for at least %s (raftctl timeline lists the overlaps, and "
+               "the condition overlap=0 fails for them)\n",
                raft_duration_show(overlap->least, RAFT_DURATION_OUTAGE).text);
     } else if (may_be_longer) {
         printf("none was seen, but at times the role of a node was unknown\n");
