@@ -120,7 +120,11 @@ class Service(http.server.BaseHTTPRequestHandler):
             self.reply({"refused": "standby"})
             return None
 
-        answer = ask("kv/txn", {"compare": [IS_MINE], "success": [request]})
+        # A read can be repeated at the other members, but a write may have taken effect.
+        for _ in range(len(hosts) if "request_range" in request else 1):
+            if answer := ask("kv/txn", {"compare": [IS_MINE], "success": [request]}):
+                break
+
         if not answer.get("succeeded"):
             self.reply({"refused": "fenced"} if answer else {"unknown": "etcd did not answer"})
             return None
