@@ -23,7 +23,7 @@ up_with_backup() {
   assert_equal "$(raftctl member ls | grep -c '^n[0-9] .* voter')" 3
   assert_equal "$(raftctl get colour)" green
 
-  run -0 raftctl restore "$DATA/before-restore.1" --yes --json
+  run -0 --separate-stderr raftctl restore "$DATA/before-restore.1" --yes --json
   assert_equal "$(json '["previous"]' <<< "$output")" "$DATA/before-restore.2"
   assert_equal "$(json '["kept_copies"]' <<< "$output")" 2
   blocks=$(find "$DATA"/before-restore.* -type f -printf '%b+')
