@@ -30,7 +30,7 @@ write_on() {
 
   for _ in 1 2 3; do
     cp acknowledged before
-    run -0 raftctl backup file --json
+    run -0 --separate-stderr raftctl backup file --json
     assert_equal "$(json '["complete"]' <<< "$output")" True
     assert_equal "$(dump file | grep -oFf before | sort -u)" "$(sort before)"
   done
