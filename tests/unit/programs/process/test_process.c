@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
+#include "base/file.h"
 #include "base/process.h"
 #include "unit/programs/process/program_fixture.h"
 #include "unit/skip.h"
@@ -243,6 +244,9 @@ static void expect_end_of_stop(void **state, const char *wrapper, const char *ha
     start(&run, script, has_clock(state));
     expect_line(&run, "ready");
     raft_program_terminate(run.program, 0);
+
+    /* If the signal arrives just before read(2), dash runs the trap only when that returns. */
+    raft_file_close(&run.in[1]);
     expect_end(&run, code, signal);
     stop_program(&run);
 }
