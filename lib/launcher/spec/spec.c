@@ -382,7 +382,8 @@ static const char *find_settings_problem(const struct raft_spec *spec)
 /* A recipe that is malformed is reported later. */
 static uint32_t find_nodes_max(const struct raft_spec *spec)
 {
-    if (!raft_spec_has_recipe(spec)) {
+    /* Each reader of cluster.json gets here, and most recipes need not be parsed. */
+    if (!raft_spec_has_recipe(spec) || strstr(spec->recipe, "\"max_nodes\"") == nullptr) {
         return RAFT_NODES_MAX;
     }
 

@@ -30,11 +30,17 @@ static size_t measure_token(const char *at)
 /* Decodes a string. The array `strings` owns the result. */
 static const char *decode_string(struct raft_span token, struct raft_json *strings)
 {
-    struct raft_json *json = nullptr;
-    struct raft_json_mistake mistake;
-    enum raft_error error = raft_json_read(token, false, &json, &mistake);
-    ASSERT(error == RAFT_OK); /* It was read before, with the whole text. */
-    raft_json_add(strings, nullptr, json);
+    /* Without an escape, the string is what stands between its quotes. */
+    if (memchr(token.data, '\\', token.bytes) == nullptr) {
+        raft_json_add_bytes(strings, nullptr, (const char *)token.data + 1, token.bytes - 2);
+    } else {
+        struct raft_json *json = nullptr;
+        struct raft_json_mistake mistake;
+        enum raft_error error = raft_json_read(token, false, &json, &mistake);
+        ASSERT(error == RAFT_OK); /* It was read before, with the whole text. */
+        raft_json_add(strings, nullptr, json);
+    }
+
     return raft_json_string_at(strings, raft_json_count(strings) - 1);
 }
 
