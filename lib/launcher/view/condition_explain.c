@@ -373,7 +373,7 @@ static void print_unwatched(const struct raft_run_figure *figure, FILE *file)
     }
 
     fputs("a server's stalls show only while a client writes; run raftctl load in the "
-          "background during every fault and change, or skip the others with --after SEQ; a "
+          "background during each fault, change and alarm, or skip the others with --after SEQ; a "
           "put step that is a command is too slow to measure them",
           file);
 }

@@ -5,6 +5,8 @@
  *
  * raftctl does not see every interruption, so a figure is a range: from what was measured up to
  * what may have gone unseen. A comparison is known only if the whole range gives the same result.
+ * The range leaves out the time between two probes, and that in which a server had neither a writer
+ * nor a disturbance (writers.h), because every run has such times. A pass names them.
  */
 #ifndef RAFT_VIEW_RUN_FIGURES_H
 #define RAFT_VIEW_RUN_FIGURES_H
@@ -35,6 +37,7 @@ struct raft_run_figure {
 
 struct raft_run_figures {
     struct raft_run_figure outage; /* the longest one, in microseconds of cluster time */
+    uint64_t idle_us; /* the longest time in which no client measured the outages of a server */
     struct raft_run_figure failovers;
     struct raft_run_figure overlap; /* the longest one of an application, in microseconds */
     bool has_open_overlap;          /* a node may be leading beside the leader at present */

@@ -101,7 +101,10 @@ void raft_writers_event(struct raft_writers *writers, const struct raft_reading 
         writers->faults_count--;
     }
 
-    if (is_fault || is_disturbance(reading, event)) {
+    /* A server may be unhealthy while it starts, so that counts only after the first write. */
+    bool is_ailing = event->data.change == RAFT_SHM_CHANGE_AILING &&
+                     event->data.detail[0] != '\0' && raft_writers_have_written(writers);
+    if (is_fault || is_ailing || is_disturbance(reading, event)) {
         raft_writers_disturb(writers, now);
     }
 }

@@ -3,8 +3,8 @@
  * Follows when clients were writing to a socket server, and what happened while none was.
  *
  * Such a server does not report that writes wait, so `load` and `chaos` do (supervisor/writers.h),
- * and outages.h lists their waits. That list is complete only if they were writing during every
- * "disturbance": a fault, or a change of a process, the leader or the members.
+ * and outages.h lists their waits. That list bounds the outages only if they were writing during
+ * every "disturbance": a fault, an ailment, or a change of a process, the leader or the members.
  */
 #ifndef RAFT_VIEW_WRITERS_H
 #define RAFT_VIEW_WRITERS_H
@@ -40,6 +40,11 @@ void raft_writers_stop(struct raft_writers *writers, raft_time last_seen, raft_t
 static inline bool raft_writers_are_writing(const struct raft_writers *writers)
 {
     return writers->state == RAFT_WRITERS_WRITING;
+}
+
+static inline bool raft_writers_have_written(const struct raft_writers *writers)
+{
+    return raft_writers_are_writing(writers) || writers->ended != 0;
 }
 
 /* Returns whether a client has written after this time, and has seen every disturbance since. */

@@ -31,12 +31,8 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
         return RAFT_INCIDENTS_CONNECTED;
     }
 
-    bool has_writers = raft_writers_are_writing(&outages->writers) || outages->writers.ended != 0;
-    bool is_of_writers = raft_outages_are_of_writers(outages, &incidents->outages, 0);
-    if (has_writers && !is_of_writers) {
-        return RAFT_INCIDENTS_UNWATCHED;
-    }
-    if (outages->has_unseen_waits && !is_of_writers) {
+    bool has_writers = raft_writers_have_written(&outages->writers);
+    if (outages->has_unseen_waits && !has_writers) {
         return RAFT_INCIDENTS_UNSEEN_WAITS;
     }
 
@@ -48,7 +44,12 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
         return RAFT_INCIDENTS_MISSING_EVENTS;
     }
 
-    if (!is_of_writers && incidents->count > 0 && is_early_loss(&incidents->list[0])) {
+    /* Clients never write from the first moment of a run to its last. */
+    if (has_writers) {
+        return RAFT_INCIDENTS_UNWATCHED;
+    }
+
+    if (incidents->count > 0 && is_early_loss(&incidents->list[0])) {
         return RAFT_INCIDENTS_EARLY_LOSS;
     }
     return outages->has_served ? RAFT_INCIDENTS_COMPLETE : RAFT_INCIDENTS_NEVER_READY;

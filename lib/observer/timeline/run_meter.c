@@ -11,6 +11,13 @@ enum { UNREPORTED_WAIT_US_MAX = US_PER_S - 1 };
 
 static uint64_t clip_us(const struct raft_run_meter *meter, raft_time begin, raft_time end);
 
+/* Returns the longest time without a writer, if the last such time ends at `end`. */
+static uint64_t measure_idle_us(const struct raft_run_meter *meter, raft_time end)
+{
+    raft_time begin = meter->lapses.begin != 0 ? meter->lapses.begin : meter->first_elected;
+    return MAX(meter->lapses.idle_us, clip_us(meter, begin, end));
+}
+
 /* Call it when the clients count as writing again, or for the first time. */
 static void end_lapse(struct raft_run_meter *meter)
 {
@@ -27,6 +34,7 @@ static void end_lapse(struct raft_run_meter *meter)
         lapses->longest_us = MAX(lapses->longest_us, clip_us(meter, lapses->begin - slack_us, now));
     }
     lapses->bounded = writers->missed;
+    lapses->idle_us = measure_idle_us(meter, now);
 }
 
 /* Gives the item to the timeline, and notes whether a lapse begins or ends with it. */
@@ -77,6 +85,7 @@ void raft_run_meter_item(struct raft_run_meter *meter, const struct raft_archive
         meter->from = (struct raft_instant){time, timeline->end};
         meter->first_failover = timeline->failovers.count;
         meter->lapses.longest_us = 0;
+        meter->lapses.idle_us = 0;
     }
 
     if (meter->first_elected == 0 && timeline->outages.leader.id != 0) {
@@ -279,6 +288,12 @@ struct raft_run_figures raft_run_meter_read(const struct raft_run_meter *meter,
         .is_growing = succession->is_out || meter->first_served == 0 ||
                       raft_outage_find_present(&list) != nullptr ||
                       raft_outages_has_open_wait(&meter->timeline.outages)};
+
+    if (raft_writers_are_writing(&meter->timeline.outages.writers)) {
+        figures.idle_us = meter->lapses.idle_us;
+    } else if (raft_view_runs_servers(view)) {
+        figures.idle_us = measure_idle_us(meter, find_now(meter, view));
+    }
 
     const struct raft_overlaps *overlaps = &meter->timeline.overlaps;
     figures.overlap =

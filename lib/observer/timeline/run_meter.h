@@ -13,6 +13,7 @@
 struct raft_run_lapses {
     raft_time begin;     /* of the last lapse, or of the wait that it has interrupted */
     uint64_t longest_us; /* of those that hide a disturbance (view/writers.h) */
+    uint64_t idle_us;    /* the longest of all, or the time before the first acknowledgement */
     raft_time bounded;   /* the last disturbance that such a lapse hides; 0 = none */
     raft_time unbounded; /* the last one that was missed outside a lapse; 0 = none */
 };

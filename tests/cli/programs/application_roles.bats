@@ -23,7 +23,8 @@ is_running() { ! is_stopped "$1"; }
   up_app
   raftctl pause n1
   set_role n2 leader
-  wait_for leader=n2 overlap=0
+  run -0 wait_for leader=n2 overlap=0
+  assert_output --partial 'covers only what the probes saw'
   kill -CONT "$(raftctl status n1 -o program_pid)"
   wait_for 'up n1' 'overlap>0'
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/duration.h"
 #include "command/mistakes.h"
 #include "command/test_log.h"
 #include "command/test_warnings.h"
@@ -218,6 +219,37 @@ static void note_empty_bounds(const struct call *call, const struct raft_conditi
     }
 }
 
+static bool changes_at(const struct raft_condition_term *term, const struct raft_run_figure *figure,
+                       uint64_t value)
+{
+    return !term->is_unknown && value > figure->most &&
+           raft_compare(value, term->test, term->number) !=
+               raft_compare(figure->most, term->test, term->number);
+}
+
+/* Says what a bound does not cover, if something that leaves no event could have broken it. */
+static void note_coverage(const struct call *call, const struct raft_condition *condition)
+{
+    for (uint32_t i = 0; condition != nullptr && i < condition->terms_count; i++) {
+        const struct raft_condition_term *term = &condition->terms[i];
+        const struct raft_run_figures *figures = &condition->figures;
+
+        if (term->kind == RAFT_CONDITION_OVERLAP &&
+            changes_at(term, &figures->overlap, UINT64_MAX)) {
+            test_note(call,
+                      "\"%s\" covers only what the probes saw; they can miss half a second of an "
+                      "overlap, or more if they are slow",
+                      term->text);
+        } else if (term->kind == RAFT_CONDITION_OUTAGE &&
+                   changes_at(term, &figures->outage, figures->outage.most + figures->idle_us)) {
+            test_note(call,
+                      "\"%s\" covers only the time in which load or chaos wrote; for %s neither "
+                      "did, so an outage in that period is not ruled out",
+                      term->text, raft_duration_show(figures->idle_us, RAFT_DURATION_OUTAGE).text);
+        }
+    }
+}
+
 /* No timeout expires in a frozen cluster, so it stays healthy although it serves no requests. */
 static void warn_of_frozen_health(const struct call *call, const struct raft_condition *condition)
 {
@@ -299,6 +331,7 @@ static void print_result(struct call *call, const struct raft_condition *conditi
         warn_of_lost_majority(call, condition);
         warn_of_frozen_health(call, condition);
         note_empty_bounds(call, condition);
+        note_coverage(call, condition);
     }
 
     if (code != EXIT_DONE) {
@@ -442,6 +475,7 @@ static int run_wait(struct call *call)
     if (code == EXIT_DONE) {
         warn_of_earlier_failover(call, waiting.condition);
         open_bound_warn_of_idle_disk(&goal_bound);
+        note_coverage(call, waiting.or_fail);
     } else if (code == EXIT_FALSE && waiting.or_fail != nullptr) {
         offending_rows_print(call, waiting.or_fail, true);
     } else if (code == EXIT_TIMEOUT) {

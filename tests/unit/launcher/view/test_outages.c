@@ -135,6 +135,7 @@ static void begin_run(bool is_reporting)
     raft_timeline_free(timeline);
     meter = (struct raft_run_meter){.after = 0};
     view.health = RAFT_HEALTH_HEALTHY;
+    view.cluster.lacks = 0;
     frozen_ms = 0;
     term = 0;
     reports_stalls = is_reporting;
@@ -797,7 +798,7 @@ static void a_servers_outages_are_the_waits_of_its_clients(void **state)
     tell(8050, RAFT_SHM_WRITERS_ACKED, 8000);
     expect_list("[700 ms: n1 was killed; n2 commits][3000 ms: no write was acknowledged]");
     expect_answers(9000, "outage<3s outage<3005ms outage<3100ms", "n?y");
-    expect_coverage(RAFT_INCIDENTS_COMPLETE);
+    expect_coverage(RAFT_INCIDENTS_UNWATCHED);
 
     struct raft_incidents incidents;
     raft_incidents_init(&incidents, timeline, &view);
@@ -896,6 +897,29 @@ static void a_lapse_does_not_bound_a_change_before_the_first_write(void **)
     expect_answers(3000, "outage<1h", "?");
 }
 
+static void the_time_without_a_writer_is_measured_and_unknown_after_an_ailment(void **)
+{
+    begin_run(false);
+    view.cluster.lacks = RAFT_SERVER_LACKS;
+    start_writing(1000);
+    assert_in_range(raft_run_meter_read(&meter, &view).idle_us, 900000, 1020000);
+
+    tell(2600, RAFT_SHM_WRITERS_STOP, 2000);
+    expect_answers(6000, "outage<2s", "y");
+    assert_int_equal(raft_run_meter_read(&meter, &view).idle_us, 4000000);
+
+    start_writing(7000);
+    tell(8600, RAFT_SHM_WRITERS_STOP, 8000);
+    expect_answers(9000, "outage<2s", "y");
+    assert_int_equal(raft_run_meter_read(&meter, &view).idle_us, 5020000);
+
+    add(9500,
+        (struct raft_shm_event){.type = RAFT_SHM_EVENT_CLUSTER,
+                                .node = 1,
+                                .data = {.change = RAFT_SHM_CHANGE_AILING, .detail = "full"}});
+    expect_answers(9600, "outage<1h", "?");
+}
+
 static void a_client_that_is_cut_off_is_no_outage_and_needs_no_writer(void **)
 {
     begin_run(false);
@@ -960,6 +984,7 @@ int main(void)
         TEST(the_ailment_of_a_server_is_the_cause_of_a_wait),
         TEST(acknowledgements_around_a_lapse_bound_its_outage),
         TEST(a_lapse_does_not_bound_a_change_before_the_first_write),
+        TEST(the_time_without_a_writer_is_measured_and_unknown_after_an_ailment),
         TEST(a_client_that_is_cut_off_is_no_outage_and_needs_no_writer),
         TEST(the_roles_continue_an_outage_that_the_clients_have_left),
     };
