@@ -62,9 +62,21 @@ bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks)
 
 char raft_process_state(int64_t pid, uint64_t start_ticks)
 {
+    /* The table of a simulation names this process for all nodes, and is read after each step. */
+    static thread_local int64_t own_pid;
+    static thread_local uint64_t own_ticks;
+    bool is_own = pid == getpid();
+    if (is_own && pid == own_pid && start_ticks == own_ticks) {
+        return 'R';
+    }
+
     char state = 0;
     uint64_t ticks = 0;
     bool is_alive = raft_process_read_state(pid, &state, &ticks) && ticks == start_ticks;
+    if (is_own && is_alive) {
+        own_pid = pid;
+        own_ticks = ticks;
+    }
     return is_alive && state != 'Z' && state != 'X' ? state : '\0';
 }
 
