@@ -70,14 +70,15 @@ bool raft_program_matches(const char *patterns, const char *simple)
 {
     char pattern[RAFT_PROGRAM_TYPE_BYTES];
     while (*patterns != '\0') {
-        size_t bytes = strcspn(patterns, " ");
-        memcpy(pattern, patterns, bytes);
-        pattern[bytes] = '\0';
+        size_t bytes = (size_t)(strchrnul(patterns, ' ') - patterns);
 
         /* Saves most calls of fnmatch(): a pattern that begins with a letter needs this letter. */
-        bool may_match = pattern[0] < 'a' || pattern[0] == simple[0];
-        if (may_match && fnmatch(pattern + (pattern[0] == '!' ? 1 : 0), simple, 0) == 0) {
-            return pattern[0] != '!';
+        if (patterns[0] < 'a' || patterns[0] == simple[0]) {
+            memcpy(pattern, patterns, bytes);
+            pattern[bytes] = '\0';
+            if (fnmatch(pattern + (pattern[0] == '!' ? 1 : 0), simple, 0) == 0) {
+                return pattern[0] != '!';
+            }
         }
 
         patterns += bytes + (patterns[bytes] == ' ' ? 1 : 0);
