@@ -124,10 +124,12 @@ end_started() {
 
 # A value out of a JSON document on stdin: json '["nodes"][0]["id"]'
 json() {
-  python3 -IS -c '
-import json, sys
+  python3 -BIS -c '
+import sys
+sys.path.insert(0, sys.argv[2])
+import json
 value = json.loads(sys.stdin.read())
-print(eval("value" + sys.argv[1]))' "$1"
+print(eval("value" + sys.argv[1]))' "$1" "$CHECKOUT/tests/programs/lean"
 }
 
 # Every line of stdin is one JSON object.

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # bats file_tags=programs
 load ../cli.bash
+load ../lean.bash
 
 setup() {
   require_processor
@@ -212,6 +213,8 @@ obey() { order "$1" && result; }
 }
 
 @test "sim cuts the power of a program that syncs, also between a message and its sync" {
+  use_lean_python
+  use_one_core
   sed '/^            os.fsync/d; s/^        self.outbox.clear()/&; os.fsync(self.file.fileno())/' "$OWN/raft.py" > late.py
   run -10 raftctl sim --nodes 3 --seed 1 --for 600 -- /usr/bin/python3 late.py
   assert_line --regexp '^  lost: +n.: the power cut took [0-9]+ unsynced bytes of '
@@ -221,6 +224,8 @@ obey() { order "$1" && result; }
 }
 
 @test "sim cuts the power of a program that never syncs only on request" {
+  use_lean_python
+  use_one_core
   sed 's/os.fsync(/(/' "$OWN/raft.py" > unsynced.py
   run -0 raftctl sim --nodes 3 --seed 1 -- /usr/bin/python3 unsynced.py
   assert_line --partial 'Next: Add --faults all,power'

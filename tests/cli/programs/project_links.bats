@@ -4,7 +4,9 @@
 # bats file_tags=programs
 # shellcheck disable=SC1083 # The braces are placeholders.
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1

@@ -4,10 +4,12 @@
 # The server is servers/replicas.py.
 # bats file_tags=programs
 load ../cli.bash
+load ../lean.bash
 
 STATE='applied: .applied, digest: .digest'
 ROLES='role: .role, term: .term'
 
+setup_file() { use_lean_python; }
 setup() {
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
@@ -19,7 +21,7 @@ teardown() { cluster_down; }
 recipe() {
   local tcp="tcp: '{port2}', until: '\\n'"
   cat > r.yaml << END
-run: /usr/bin/python3 -B $PWD/replicas.py {host}:{port} {port2} {peers} ${2-}
+run: /usr/bin/python3 -BS $PWD/replicas.py {host}:{port} {port2} {peers} ${2-}
 udp: true
 probe: {$tcp, send: "status\n", $1}
 put: {$tcp, send: "put {key} {value}\n", ok: '^ok', refused: '^refused'}

@@ -3,7 +3,9 @@
 # Which program `sim` tests if a cluster is named.
 # bats file_tags=simulator
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return

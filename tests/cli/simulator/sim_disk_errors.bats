@@ -3,12 +3,15 @@
 # Writes and syncs of a program that fail in virtual time.
 # bats file_tags=simulator
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   require_processor
   cluster_home
   cd "$CLUSTER_HOME" || return
-  NODE=(/usr/bin/python3 "$CHECKOUT/tests/programs/own/journal.py")
+  NODE=(/usr/bin/python3 -S "$CHECKOUT/tests/programs/own/journal.py")
 }
 teardown() { cluster_down; }
 
@@ -21,7 +24,7 @@ play() { run "-$1" raftctl sim --story s.story -- "${NODE[@]}" "${@:2}"; }
 save() {
   local tcp="tcp: '{port}', until: '\\n'"
   cat > r.yaml << END
-run: /usr/bin/python3 -B $CHECKOUT/tests/programs/servers/saver.py {port} ${*:2}
+run: /usr/bin/python3 -BS $CHECKOUT/tests/programs/servers/saver.py {port} ${*:2}
 probe: {$tcp, send: "status\n", role: '(leader)'}
 put: {$tcp, send: "put {key} {value}\n", ok: '^ok'}
 get: {$tcp, send: "get {key}\n", value: '^value (.*)', missing: '^missing'}
@@ -119,7 +122,7 @@ END
   assert_output --partial Persister
   sed 's/self.file = open(.*/self.file = open("\/dev\/null", "r+b"); return/; s/os.fsync(self.file.fileno())$/pass/' \
     "$CHECKOUT/clusters/own/raft.py" > forgetful.py
-  run -2 raftctl sim --seed 1 --faults io -- /usr/bin/python3 forgetful.py
+  run -2 raftctl sim --seed 1 --faults io -- /usr/bin/python3 -S forgetful.py
   assert_output --partial 'io requires files'
 }
 

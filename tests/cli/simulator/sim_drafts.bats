@@ -4,8 +4,10 @@
 # bats file_tags=simulator,needs:jq
 # shellcheck disable=SC1083,SC2154 # The braces are placeholders, and bats sets `stderr`.
 load ../cli.bash
+load ../lean.bash
 load ../../programs/servers/virtual/subjects.bash
 
+setup_file() { use_lean_python; }
 setup() {
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
@@ -17,7 +19,7 @@ teardown() { cluster_down; }
 
 # search CODE [OPTION..]
 search() {
-  run "-$1" --separate-stderr raftctl sim --nodes 3 --seeds 1..1 --for 600 "${@:2}" -- /usr/bin/python3 my.py {host}:{port} {peers}
+  run "-$1" --separate-stderr raftctl sim --nodes 3 --seeds 1..1 --for 600 "${@:2}" -- /usr/bin/python3 -S my.py {host}:{port} {peers}
 }
 
 @test "sim: a pass saves a recipe, overwrites no file, and ends with the next command" {
@@ -79,17 +81,17 @@ my.Node = Deaf
 my.main()
 END
   printf '%s\n' 'nodes 3' 'start all' 'run for 3s' > s.story
-  run -11 raftctl sim --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  run -11 raftctl sim --story s.story -- /usr/bin/python3 -S routed.py {host}:{port} {peers}
   assert_line --regexp '^DOUBT: election_safety.* --fields ignore=route$'
   assert_line --regexp 'no finding .*in doubt: election_safety'
 
-  run -11 --separate-stderr raftctl sim --json --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  run -11 --separate-stderr raftctl sim --json --story s.story -- /usr/bin/python3 -S routed.py {host}:{port} {peers}
   jq -e '.verdict == "inconclusive" and (.doubts[0] | contains("ignore=route"))' <<< "$output"
-  run -10 raftctl sim --story s.story --fields ignore=route -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  run -10 raftctl sim --story s.story --fields ignore=route -- /usr/bin/python3 -S routed.py {host}:{port} {peers}
 
   # Saving the run does not change its verdict.
-  run -11 raftctl sim --story s.story --svg s.svg -- /usr/bin/python3 routed.py {host}:{port} {peers}
-  run -10 raftctl sim --story s.story --report s.html --fields ignore=route -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  run -11 raftctl sim --story s.story --svg s.svg -- /usr/bin/python3 -S routed.py {host}:{port} {peers}
+  run -10 raftctl sim --story s.story --report s.html --fields ignore=route -- /usr/bin/python3 -S routed.py {host}:{port} {peers}
   assert [ -s s.svg -a -s s.html ]
 }
 
@@ -108,7 +110,7 @@ names = [f"127.0.0.1:{port}" for port in (5001, 5002, 5003)]
 sys.argv[1:] = [names.pop(index), *names]
 my.main()
 END
-  run -0 raftctl sim --nodes 3 --seeds 1..1 --for 600 --each {port} -- /usr/bin/python3 own.py {index}
+  run -0 raftctl sim --nodes 3 --seeds 1..1 --for 600 --each {port} -- /usr/bin/python3 -S own.py {index}
   assert_equal "$(grep -c '^  - {port: 400[123], port2: 500[123]}$' own-recipe.yaml)" 3
   grep -q "^# put: {tcp: '{port}'" own-recipe.yaml
 
@@ -133,24 +135,24 @@ sys.argv[1:] = [names.pop(int(sys.argv[1])), *names]
 my.main()
 END
   printf '%s\n' 'nodes 3' 'start all' verify 'kill leader' verify > s.story
-  run -11 raftctl sim --story s.story --each {port} -- /usr/bin/python3 five.py {index}
+  run -11 raftctl sim --story s.story --each {port} -- /usr/bin/python3 -S five.py {index}
   assert_output --regexp '5004.*5005.*run 5 nodes'
 
   # With a list of three, further nodes would be no members.
   sed -i 's/,127.0.0.1:5004,127.0.0.1:5005//; s/names.pop(int(sys.argv.1.))/f"127.0.0.1:{5001 + int(sys.argv[1])}"/' five.py
   sed -i 's/^my.main/sys.argv[2:] = [name for name in names if name != sys.argv[1]]\n&/' five.py
-  run -0 raftctl sim -v --seeds 1..1 --for 600 --each {port} -- /usr/bin/python3 five.py {index}
+  run -0 raftctl sim -v --seeds 1..1 --for 600 --each {port} -- /usr/bin/python3 -S five.py {index}
   assert_line --regexp '^Not checked: five nodes .*own list'
 
   sed -i 's/^my.main/if int(sys.argv[1][-1]) > 3: my.TIMEOUT = 999\n&/' five.py
   printf '%s\n' 'nodes 5' 'start all' verify 'kill n1,n2' verify > s.story
-  run -11 raftctl sim --story s.story --each {port} -- /usr/bin/python3 five.py {index}
+  run -11 raftctl sim --story s.story --each {port} -- /usr/bin/python3 -S five.py {index}
   assert_output --partial 'dialled n5'
 }
 
 @test "sim: a refused client is told which ports the node has opened" {
   cat > fixed.yaml << 'END'
-run: /usr/bin/python3 my.py 127.0.0.1:500{id} {peers}
+run: /usr/bin/python3 -S my.py 127.0.0.1:500{id} {peers}
 each: '127.0.0.1:500{id}'
 put: {http: 'PUT {port}/{key}', body: '{value}', ok: '200'}
 get: {http: 'GET {port}/{key}', value: '(.*)', missing: '404'}

@@ -2,12 +2,15 @@
 # SPDX-License-Identifier: MIT
 # bats file_tags=simulator
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   require_processor
   cluster_home
   cd "$CLUSTER_HOME" || return
-  NODE=(/usr/bin/python3 "$CHECKOUT/tests/programs/own/storage.py")
+  NODE=(/usr/bin/python3 -S "$CHECKOUT/tests/programs/own/storage.py")
 }
 teardown() { cluster_down; }
 
@@ -48,7 +51,7 @@ END
 
 @test "a search tears writes only on request" {
   sed 's/ or b"\\0" in line//' "$CHECKOUT/clusters/own/raft.py" > trusting.py
-  run -13 raftctl sim --nodes 3 --seed 27 --for 600 --faults torn -- /usr/bin/python3 trusting.py
+  run -13 raftctl sim --nodes 3 --seed 27 --for 600 --faults torn -- /usr/bin/python3 -S trusting.py
   assert_line --regexp '^ +restart .* --torn$'
   run -2 raftctl sim --faults torn
   assert_output --partial 'torn requires files'
@@ -73,6 +76,6 @@ END
 @test "in sim, the sync of a closed file fails" {
   sed 's/os.fsync(directory)/os.close(directory); &; directory = os.dup(0)/' \
     "$CHECKOUT/clusters/own/raft.py" > closed.py
-  run -13 raftctl sim --seed 1 -- /usr/bin/python3 closed.py
+  run -13 raftctl sim --seed 1 -- /usr/bin/python3 -S closed.py
   assert_output --partial 'Bad file descriptor'
 }

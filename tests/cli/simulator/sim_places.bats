@@ -3,13 +3,16 @@
 # Each place of the search shows its mistake of the catalogue. test_hunt.c checks that a short search has these places.
 # bats file_tags=simulator
 load ../cli.bash
+load ../lean.bash
 load ../docs.bash
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
   root=$CHECKOUT
-  python=$(python3 -c 'import sys; print(sys.executable)')
+  python=/usr/bin/python3
   export GOCACHE=${RAFTCTL_BIN%/bin/*}/go GOPROXY=off GOENV=off GOFLAGS='' XDG_CONFIG_HOME=$PWD/config
   require_virtual_time
 }
@@ -56,7 +59,7 @@ play() {
 
 @test "sim: many messages are no flood while entries are committed" {
   sed 's/^BATCH_ENTRIES = .*/BATCH_ENTRIES = 1/; /self.next_index\[peer\] += len(entries)/d' "$root/clusters/own/raft.py" > my.py
-  node=(-- "$python" my.py)
+  node=(-- "$python" -S my.py)
   play 0 '3 flood=700' 'ask n1 write count=45' 'run for 150ms'
 }
 
@@ -67,8 +70,10 @@ play() {
 }
 
 @test "sim: a search shows the last messages of a node that stays behind" {
-  sed 's/if prev >= len(self.log):/if prev >= len(self.log) or self.id == "n3":/' "$root/clusters/own/raft.py" > my.py
-  run -12 raftctl sim --seed 1 -- "$python" my.py
+  # Rare heartbeats make the long wait for n3 cheap.
+  sed -e 's/if prev >= len(self.log):/if prev >= len(self.log) or self.id == "n3":/' \
+    -e 's/self.heartbeat = .*/self.heartbeat = 0.45/' "$root/clusters/own/raft.py" > my.py
+  run -12 raftctl sim --seed 1 -- "$python" -S my.py
   assert_line --regexp '^NOT LIVE.*: n3 does not catch up'
   assert_line --regexp '^  message: \{"src": "n3", .*"go_on_at"'
 }
@@ -124,7 +129,7 @@ play() {
 
 @test "sim: a program that ends at every cas is told so" {
   sed 's/command\["from"\]/command["form"]/' "$root/clusters/own/raft.py" > my.py
-  run -0 raftctl sim --nodes 3 --seed 12 -- "$python" my.py
+  run -0 raftctl sim --nodes 3 --seed 12 -- "$python" -S my.py
   assert_line --regexp "searching without cas requests, because .*KeyError: 'form'"
   assert_line --regexp '^Not checked: .*cas \(a node crashes at it\)'
 }
@@ -143,7 +148,7 @@ play() {
     -e 's/^        self.next_id = 1/&; self.was_saving = os.path.exists("saving")/' \
     -e 's/^    def on_append_entries(.*/&\n        assert not self.was_saving or self.commit_index == 0/' \
     "$root/clusters/own/raft.py" > my.py
-  run -13 raftctl sim --nodes 3 --seed 7 --for 600 --faults crash -- "$python" my.py
+  run -13 raftctl sim --nodes 3 --seed 7 --for 600 --faults crash -- "$python" -S my.py
   assert_line --regexp '^ +(restart|kill) .* --before '
   refute_line --regexp 'hint: .*(save|fsync)'
 }

@@ -3,12 +3,14 @@
 # The command `elect` on servers with pre-vote.
 # bats file_tags=simulator
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
   require_processor
   cluster_home
   cd "$CLUSTER_HOME" || return
-  SERVER=(-- /usr/bin/python3 "$CHECKOUT/tests/programs/servers/virtual/pre_vote_raft.py" '{host}:{port}' '{peers}')
+  SERVER=(-- /usr/bin/python3 -S "$CHECKOUT/tests/programs/servers/virtual/pre_vote_raft.py" '{host}:{port}' '{peers}')
 }
 teardown() { cluster_down; }
 

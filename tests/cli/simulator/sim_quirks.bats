@@ -3,8 +3,11 @@
 # Stories and searches on a server with the habits and bugs of production libraries.
 # bats file_tags=simulator
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
   require_virtual_time
@@ -14,7 +17,7 @@ teardown() { cluster_down; }
 # recipe [QUIRK..] writes kv.yaml.
 recipe() {
   cat > kv.yaml << END
-run: /usr/bin/python3 $CHECKOUT/tests/programs/servers/virtual/quirky_raft.py {host}:{port} {port2} {peers} $*
+run: /usr/bin/python3 -S $CHECKOUT/tests/programs/servers/virtual/quirky_raft.py {host}:{port} {port2} {peers} $*
 put: {tcp: '{port2}', send: "put {key} {value}\n", until: '\n', ok: '^value', refused: '^refused'}
 get: {tcp: '{port2}', send: "get {key}\n", until: '\n', value: '^value (.*)', missing: '^missing', refused: '^refused'}
 reads: linearizable
@@ -40,7 +43,7 @@ except OSError as error:
     assert error.errno == errno.EBADF
 runpy.run_path("$CHECKOUT/clusters/own/socket_raft.py", run_name="__main__")
 END
-  echo 'run: /usr/bin/python3 closed.py {host}:{port} {peers}' > kv.yaml
+  echo 'run: /usr/bin/python3 -S closed.py {host}:{port} {peers}' > kv.yaml
   story 3 'run until leader'
   play 0
 }

@@ -4,8 +4,11 @@
 # bats file_tags=simulator
 # shellcheck disable=SC2016 # The start scripts expand their own variables.
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   cluster_home
   require_pidfd_getfd
   cd "$BATS_TEST_TMPDIR" || return 1
@@ -24,7 +27,7 @@ needs_recover() { edit 's/if os.path.exists(file)/& and "RECOVER" in os.environ/
 # sim CODE OPTION..
 sim() { run "-$1" raftctl sim "${@:2}" -- sh "$PWD/start.sh" '{host}:{port}' '{peers}'; }
 play() { sim "$1" --story s.story --trace; }
-search() { sim "$1" --nodes 3 --faults crash --seeds 1..3; }
+search() { sim "$1" --nodes 3 --faults crash --seeds 1..3 "${@:2}"; }
 
 @test "sim: a restart runs the command that the start script chooses" {
   needs_recover
@@ -41,7 +44,7 @@ search() { sim "$1" --nodes 3 --faults crash --seeds 1..3; }
   search 0
 
   script 'exec $SERVER "$@"'
-  search 13
+  search 13 --shrink 0
 }
 
 @test "sim: a start script finds the files that it has written before" {
@@ -53,7 +56,7 @@ search() { sim "$1" --nodes 3 --faults crash --seeds 1..3; }
 @test "sim: a search finds a start script that deletes the state" {
   edit ''
   script 'rm -f state.json' 'exec $SERVER "$@"'
-  search 10
+  search 10 --shrink 0
 }
 
 @test "sim: a start script that fails or never repeats its command gets no verdict" {
@@ -108,7 +111,7 @@ search() { sim "$1" --nodes 3 --faults crash --seeds 1..3; }
 @test "sim: the trace shows the prompt at which a server waits" {
   begins_with 'input("Your id: ")'
   story 'run for 100ms'
-  run raftctl sim --story s.story --trace -- /usr/bin/python3 my.py '{host}:{port}' '{peers}'
+  run raftctl sim --story s.story --trace -- /usr/bin/python3 -S my.py '{host}:{port}' '{peers}'
   assert_line --partial 'n1 prints: Your id:'
 }
 

@@ -4,9 +4,12 @@
 # bats file_tags=simulator
 # shellcheck disable=SC1083 # The braces are placeholders.
 load ../cli.bash
+load ../lean.bash
 load ../../programs/servers/virtual/subjects.bash
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
   export GOCACHE=${RAFTCTL_BIN%/bin/*}/go GOPROXY=off GOENV=off GOFLAGS='' XDG_CONFIG_HOME=$PWD/config
@@ -22,7 +25,7 @@ play() { run "-$1" raftctl sim --story s.story "${@:2}" "${subject[@]}"; }
 # edit SCRIPT: the subject is socket_raft.py with this edit of sed.
 edit() {
   sed "$1" "$CHECKOUT/clusters/own/socket_raft.py" > my.py
-  subject=(-- /usr/bin/python3 my.py {host}:{port} {peers})
+  subject=(-- /usr/bin/python3 -S my.py {host}:{port} {peers})
 }
 
 # survives SUBJECT [RESTART]: it keeps its data through faults, and does the same again.
@@ -46,9 +49,9 @@ fails_until_fixed() {
   play 0 -q
 }
 
-@test "sim: a Python server over UDP" { survives udp-python; }
-@test "sim: a Python server over TCP" { survives tcp-python; }
-@test "sim: a Python server over HTTP, with a probe of its log" { survives http-python 'restart all'; }
+@test "sim: a Python server over UDP" { PYTHONPATH='' survives udp-python; }
+@test "sim: a Python server over TCP" { PYTHONPATH='' survives tcp-python; }
+@test "sim: a Python server over HTTP, with a probe of its log" { PYTHONPATH='' survives http-python 'restart all'; }
 
 # bats test_tags=needs:go
 @test "sim: a Go server over net/rpc, with a file from its recipe" { survives tcp-go; }
@@ -106,21 +109,21 @@ fails_until_fixed() {
   story 'elect n1' 'expect n1 leader'
   WORD=era play 0 --each '127.0.0.1:{port}' --join ' ' --fields term=era
 
-  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' 'env: {WORD: era}' > my.yaml
+  printf '%s\n' 'run: /usr/bin/python3 -S my.py {host}:{port} {peers}' 'env: {WORD: era}' > my.yaml
   subject=(-f my.yaml)
   play 0 --fields term=era
 }
 
 @test "sim: each node has its own host, and all listen on the same port of all interfaces" {
   edit 's/udp.bind(.*/udp.bind(("", 5000))/; s/"%s:%d" % udp.getsockname()/sys.argv[1]/'
-  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' \
+  printf '%s\n' 'run: /usr/bin/python3 -S my.py {host}:{port} {peers}' \
     'nodes: [{host: 127.0.0.1, port: 5000}, {host: 127.0.7.2, port: 5000}]' > my.yaml # n3 gets the next host.
   subject=(-f my.yaml)
   story 'elect n2 voters=n1' 'expect n2 leader' 'elect n1 voters=n3' 'expect n1 leader'
   play 0
 
   # On one host they cannot.
-  subject=(--each '127.0.7.{id}:5000' -- /usr/bin/python3 my.py {host}:{port} {peers})
+  subject=(--each '127.0.7.{id}:5000' -- /usr/bin/python3 -S my.py {host}:{port} {peers})
   play 11
   assert_output --partial 'port 5000'
 }
@@ -133,7 +136,7 @@ fails_until_fixed() {
 
 @test "sim: a frozen leader does not hide its successor from a probe without terms" {
   edit ''
-  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' \
+  printf '%s\n' 'run: /usr/bin/python3 -S my.py {host}:{port} {peers}' \
     "probe: {file: log, role: 'became (\w+)'}" > my.yaml
   subject=(-f my.yaml)
   story 'elect n3' 'freeze n3' 'verify'
@@ -142,7 +145,7 @@ fails_until_fixed() {
 
 @test "sim: a verdict that rests on a probe quotes it, and names it as a cause" {
   edit 's/^            self.vote = peer/&; print("voted for the leader in term", self.term)/'
-  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' \
+  printf '%s\n' 'run: /usr/bin/python3 -S my.py {host}:{port} {peers}' \
     "probe: {file: log, role: '(\w+) in term', term: 'term (\d+)'}" > my.yaml
   subject=(-f my.yaml)
   story 'run for 2s'
@@ -158,7 +161,9 @@ fails_until_fixed() {
 
 # bats test_tags=needs:go
 @test "sim: an error of net/rpc is in the trace, the verdict and the page" {
-  sed 's/^func (r .Raft) AppendEntries.*/&\nif len(args.Entries) > 0 { return rpc.ServerError("no space") }/' \
+  # The timers are slowed down, because the elections go on for 40 virtual seconds.
+  sed -e 's/^func (r .Raft) AppendEntries.*/&\nif len(args.Entries) > 0 { return rpc.ServerError("no space") }/' \
+    -e 's/= [15]00 \* time.Millisecond$/& * 4/' \
     "$subjects_folder/rpc_raft.go" > my.go
   go build -o rpc_raft my.go
   cp "$subjects_folder/rpc_raft.yaml" .
@@ -191,7 +196,7 @@ fails_until_fixed() {
 @test "sim: a step that runs a command is left out, with what depends on it" {
   edit ''
   for source in "command: 'touch $PWD/ran {key} {value}'" "session: 'touch $PWD/ran', send: '{key} {value}'"; do
-    printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' "put: {$source, ok: done}" \
+    printf '%s\n' 'run: /usr/bin/python3 -S my.py {host}:{port} {peers}' "put: {$source, ok: done}" \
       "get: {command: 'touch $PWD/ran {key}', value: '(.*)'}" > my.yaml
     run -0 raftctl sim --nodes 3 --seeds 1..1 -f my.yaml
     assert_line --regexp 'the put step in line 2 .* runs a command.*linearizability .* not checked'
@@ -214,7 +219,7 @@ fails_until_fixed() {
 }
 
 @test "sim and up: a server with fixed addresses is told about placeholders" {
-  run -11 raftctl sim -- /usr/bin/python3 "$CHECKOUT/clusters/own/socket_raft.py" 127.0.0.1:0 127.0.0.1:1
+  run -11 raftctl sim -- /usr/bin/python3 -S "$CHECKOUT/clusters/own/socket_raft.py" 127.0.0.1:0 127.0.0.1:1
   assert_output --partial '{host}:{port}'
   refute_output --partial chaos
   run -1 raftctl up 2 -d -- /usr/bin/python3 -c 'raise OSError(98, "Address already in use")'
@@ -226,7 +231,7 @@ fails_until_fixed() {
   local open
   for open in 'create_server(("127.0.0.1", 0))' 'socket(type=SOCK_DGRAM); port.bind(("127.0.0.1", 0))'; do
     printf '%s\n' 'from socket import *; import time' "port = $open" 'while True: time.sleep(0.05)' > my.py
-    run -11 raftctl sim -- sh -c "/usr/bin/python3 '$PWD/my.py'; exit"
+    run -11 raftctl sim -- sh -c "/usr/bin/python3 -S '$PWD/my.py'; exit"
     assert_output --partial '{host}:{port}'
   done
 }
@@ -277,7 +282,7 @@ threading.Thread(target=forward, daemon=True).start()
 socket_raft.main()
 END
   cat > loop.yaml << 'END'
-run: /usr/bin/python3 -B loop.py {port2} {host}:{port} {peers}
+run: /usr/bin/python3 -BS loop.py {port2} {host}:{port} {peers}
 put: {tcp: '{port2}', send: "PUT {key} {value}", ok: OK}
 get: {tcp: '{port2}', send: "GET {key}", value: '.*'}
 END
@@ -307,7 +312,7 @@ time.sleep(60)
 END
   printf '%s\n' 'nodes 3' 'network n1>n2 delay=300ms' 'start all' 'link n2>n1 delay=500ms' 'run for 500ms' 'kill n2' \
     'run for 3s' > s.story
-  subject=(-- /usr/bin/python3 knock.py {id} {host}:{port} {peers})
+  subject=(-- /usr/bin/python3 -S knock.py {id} {host}:{port} {peers})
   play 0 --trace
   assert_line --partial 'tcp refused after 0.8 s'
   assert_line --partial 'udp refused after 0.8 s'

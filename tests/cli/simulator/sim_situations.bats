@@ -3,8 +3,11 @@
 # Each situation of the search shows its planted mistake. test_hunt.c checks that the search writes these steps.
 # bats file_tags=simulator
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
   export GOCACHE=${RAFTCTL_BIN%/bin/*}/go GOPROXY=off GOENV=off GOFLAGS='' XDG_CONFIG_HOME=$PWD/config

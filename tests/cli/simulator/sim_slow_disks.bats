@@ -3,10 +3,13 @@
 # The disks of programs in virtual time, when a story makes them slow.
 # bats file_tags=simulator
 load ../cli.bash
+load ../lean.bash
 
 METHODS=(fdatasync O_DSYNC io_getevents eventfd)
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   require_processor
   cluster_home
   cd "$CLUSTER_HOME" || return
@@ -19,7 +22,7 @@ story() { printf '%s\n' 'nodes 1 T=300ms' 'start all' 'verify' "$@" > s.story; }
 play() {
   local tcp="tcp: '{port}', until: '\\n'"
   cat > r.yaml << END
-run: /usr/bin/python3 -B $CHECKOUT/tests/programs/servers/saver.py {port} ${*:2}
+run: /usr/bin/python3 -BS $CHECKOUT/tests/programs/servers/saver.py {port} ${*:2}
 election_timeout_ms: 400
 probe: {$tcp, send: "status\n", role: '(leader)'}
 put: {$tcp, send: "put {key} {value}\n", ok: '^ok'}
@@ -48,7 +51,7 @@ confirming_commands() {
 commit() {
   local servers=$CHECKOUT/tests/programs/servers
   run "-$1" raftctl sim --story s.story -f "$servers/committer.yaml" -- \
-    /usr/bin/python3 -B "$servers/committer.py" '{port}' "${@:2}"
+    /usr/bin/python3 -BS "$servers/committer.py" '{port}' "${@:2}"
 }
 
 @test "sim: a slow sync covers only what was written before it began" {
@@ -63,7 +66,7 @@ commit() {
 @test "a short search finds a group commit that counts the writes made during its sync" {
   local servers=$CHECKOUT/tests/programs/servers
   run -10 raftctl sim --seeds 1..8 --shrink 0 -f "$servers/committer.yaml" -- \
-    /usr/bin/python3 -B "$servers/committer.py" '{port}' append late
+    /usr/bin/python3 -BS "$servers/committer.py" '{port}' append late
   assert_line --regexp '^UNSAFE.*acknowledged write is missing'
 }
 
@@ -120,6 +123,6 @@ commit() {
 @test "sim: a stdio node may wait for its disk for longer than it may take to answer init" {
   printf '%s\n' 'nodes 3' 'disk all hold' 'start all' 'run for 15s' 'verify' 'disk followers delay=2s' \
     'ask leader write count=5' 'run for 1s' 'restart follower --power' 'run for 5s' 'verify all' > s.story
-  run -0 raftctl sim --story s.story -- /usr/bin/python3 "$CHECKOUT/tests/programs/own/storage.py" sqlite-full
+  run -0 raftctl sim --story s.story -- /usr/bin/python3 -S "$CHECKOUT/tests/programs/own/storage.py" sqlite-full
   assert_line --partial 'crashes while syncing'
 }

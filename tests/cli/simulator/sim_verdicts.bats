@@ -3,12 +3,15 @@
 # What sim demands of a program at the end of a run, and whether its verdicts lead to the wrong line.
 # bats file_tags=simulator,needs:go
 load ../cli.bash
+load ../lean.bash
 
+setup_file() { use_lean_python; }
 setup() {
+  use_one_core
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
   root=$CHECKOUT
-  python=$(python3 -c 'import sys; print(sys.executable)')
+  python=/usr/bin/python3
   export GOCACHE=${RAFTCTL_BIN%/bin/*}/go GOPROXY=off GOENV=off GOFLAGS='' XDG_CONFIG_HOME=$PWD/config
   require_virtual_time
 }
@@ -20,7 +23,7 @@ plant() { mapfile -t node < <("$python" -B "$root/tests/programs/own/catalogue.p
 # edit SCRIPT: sets node to the arguments for raft.py with this edit of sed.
 edit() {
   sed "$1" "$root/clusters/own/raft.py" > my.py
-  node=(-- "$python" my.py)
+  node=(-- "$python" -S my.py)
 }
 
 # play CODE NODES STEP..
@@ -71,7 +74,7 @@ play() {
 @test "sim: a silent UDP server is not blamed for its connections" {
   sed 's/^            self.campaign()/            self.become("follower") if self.term else self.campaign()/' \
     "$root/clusters/own/socket_raft.py" > my.py
-  node=(-- "$python" my.py '{host}:{port}' '{peers}')
+  node=(-- "$python" -S my.py '{host}:{port}' '{peers}')
   play 12 3 'elect n1' 'restart all' verify
   assert_line --partial 'causes:  the thread or timer for elections'
   refute_line --regexp 'causes: .*a connection'
@@ -81,7 +84,7 @@ play() {
   local again='self.send(peer, "append_entries", prev_log_index=4711, prev_log_term=1, entries=[], leader_commit=0)'
   sed "s/^        index = self.match.*/        if not message['success']: return $again\n&/" \
     "$root/clusters/own/socket_raft.py" > my.py
-  node=(-- "$python" my.py '{host}:{port}' '{peers}')
+  node=(-- "$python" -S my.py '{host}:{port}' '{peers}')
   play 12 '3 flood=300' 'elect n1 voters=n2' 'run for 300ms' 'elect n2 voters=n1' heal 'run for 3s'
   assert_line --regexp '^  message: n2 to n3: .*4711'
   assert_line --regexp '^  message: n3 to n2: .*success.*false'
@@ -147,7 +150,7 @@ play() {
   sed -e 's/^    def on_append_entries(.*/&\n        __import__("threading").Event().wait()/' \
     -e 's/^    def replicate(.*/&\n        self.beats = getattr(self, "beats", 0) + 1\n        __import__("threading").Event().wait(None if self.beats > 5 else 0)/' \
     "$root/clusters/own/socket_raft.py" > my.py
-  node=(-- "$python" my.py '{host}:{port}' '{peers}')
+  node=(-- "$python" -S my.py '{host}:{port}' '{peers}')
   play 12 3 'elect n1' 'run for 10s' verify
   assert_line --regexp '^  stack:   n1 replicate my.py'
   assert_line --regexp '^  stack:   n[23] on_append_entries my.py'
@@ -169,7 +172,7 @@ play() {
     'ask n1 write' 'release n2>n1' 'run for 200ms'
   assert_line --regexp '^  causes:  a response from an older term is counted;[^;]*;[^;]*$'
   assert_line --regexp '^  message: \{"src": "n2".*"term": 1, .*"note"'
-  sed -n 's/^  message: //p' <<< "$output" | "$python" -m json.tool --json-lines
+  sed -n 's/^  message: //p' <<< "$output" | "$python" -I -m json.tool --json-lines
 }
 
 @test "sim: a search has five nodes too, unless the program does not work with five" {

@@ -191,7 +191,7 @@ def plant(name, folder):
         shutil.copytree(HERE / "lab", folder / "lab", dirs_exist_ok=True)
     path = folder / ("lab/solution/raft.go" if node == LAB else f"{name}.py")
     path.write_text(source, encoding="utf-8")
-    return ["--lab", str(path.parent)] if node == LAB else ["--", sys.executable, str(path)]
+    return ["--lab", str(path.parent)] if node == LAB else ["--", sys.executable, "-S", str(path)]
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ import time
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "../../../clusters/own"))
+sys.path.append(os.path.join(HERE, "../../../clusters/own"))
 import raft  # noqa: E402
 
 LOG, REACTION = sys.argv[1:]

@@ -8,7 +8,6 @@ import os
 import socket
 import sys
 import threading
-import traceback
 
 PORT, IS_PREALLOCATED, IS_LATE = int(sys.argv[1]), sys.argv[2] == "preallocated", sys.argv[3:] == ["late"]
 
@@ -64,7 +63,7 @@ def serve(client):
 
 def end_server(failure):
     if not isinstance(failure.exc_value, ConnectionError):
-        traceback.print_exception(failure.exc_value)
+        threading.__excepthook__(failure)
         os._exit(1)
 
 

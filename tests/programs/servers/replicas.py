@@ -13,13 +13,13 @@ A client sends one line to PORT. The flaws are:
     greeting   the same, but it sends each peer an empty datagram before its bootstrap
     founder    the first node is the only voter, which is correct Raft
 """
-import hashlib
 import json
 import os
 import select
 import socket
 import sys
 import time
+import zlib
 
 import socket_raft as raft
 
@@ -92,9 +92,9 @@ class Store(raft.Node):
     def status(self):
         self.statuses += 1
         values = {} if FLAW == "torn" and self.statuses % 3 == 0 else self.values
-        digest = hashlib.sha256(json.dumps(values, sort_keys=True).encode()).hexdigest()
+        digest = zlib.crc32(repr(sorted(values.items())).encode())
         return json.dumps({"role": self.role, "term": self.term, "applied": self.applied,
-                           "digest": digest[:12]})
+                           "digest": f"{digest:08x}"})
 
     def snapshot(self):
         if FLAW == "fragile":

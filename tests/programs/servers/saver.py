@@ -7,7 +7,6 @@ With `early`, the server acknowledges a write as soon as it has begun to save it
 """
 import ctypes
 import os
-import platform
 import queue
 import socket
 import struct
@@ -15,7 +14,7 @@ import sys
 import threading
 
 PORT, METHOD, IS_EARLY = int(sys.argv[1]), sys.argv[2], sys.argv[3:] == ["early"]
-IO_SETUP, IO_SUBMIT, IO_GETEVENTS = (206, 209, 208) if platform.machine() == "x86_64" else (0, 2, 4)
+IO_SETUP, IO_SUBMIT, IO_GETEVENTS = (206, 209, 208) if os.uname().machine == "x86_64" else (0, 2, 4)
 IOCB_CMD_PWRITE, IOCB_FLAG_RESFD = 1, 1
 
 libc = ctypes.CDLL(None)

@@ -14,14 +14,14 @@
   forgets-log  wrong: it starts again with an empty log
 """
 import json
-import pathlib
+import os
 import select
 import socket
 import sys
 import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "clusters/own"))
+sys.path.append(os.path.join(os.path.dirname(os.path.realpath(__file__)), "../../../clusters/own"))
 from socket_raft import TIMEOUT, Node, parse_address  # noqa: E402
 
 VARIANT, _, KEY = sys.argv[1].partition("=")

@@ -31,7 +31,7 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../../clusters/own"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../../clusters/own"))
 import socket_raft  # noqa: E402
 
 QUIRKS = sys.argv[4:]
