@@ -4,6 +4,7 @@
 #   MANUAL_PACKAGE    the folder usr of the unpacked packages, which replaces the checkout
 
 ROOT=$CHECKOUT
+source "$ROOT/tests/cli/installed.bash"
 
 # With this timing, a process that stalls causes no election.
 # shellcheck disable=SC2034 # The tests pass it to run_page.
@@ -36,10 +37,12 @@ end_reading() {
 }
 
 install_libraries() {
-  local prefix=${MANUAL_PACKAGE:-$HOME/prefix}
-  [[ -d $prefix || -r ${RAFTCTL_BIN%/bin/*}/cmake_install.cmake ]] || skip "no build folder around $RAFTCTL_BIN"
-  [[ -d $prefix ]] || cmake --install "${RAFTCTL_BIN%/bin/*}" --prefix "$prefix" > install.log
-  PKG_CONFIG_PATH=$(find "$prefix" -name pkgconfig)
+  local build prefix compiler
+  if [[ -n ${MANUAL_PACKAGE-} ]]; then
+    PKG_CONFIG_PATH=$(find "$MANUAL_PACKAGE" -name pkgconfig)
+  else
+    install_library
+  fi
   export PKG_CONFIG_PATH LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*}
 }
 

@@ -2,16 +2,14 @@
 # Builds programs on the installed library, for the tests of embedded nodes.
 # shellcheck disable=SC1083,SC2034 # The braces are placeholders of raftctl, and the tests use counterd.
 
+source "$CHECKOUT/tests/cli/installed.bash"
+
 setup_file() {
-  local build prefix=$BATS_FILE_TMPDIR/prefix compiler source
-  build=$(dirname "$(dirname "$(realpath "$RAFTCTL_BIN")")")
-  [[ -r $build/cmake_install.cmake ]] || return 0
-  cmake --install "$build" --prefix "$prefix" > "$BATS_FILE_TMPDIR/install.log"
-  PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name raftctl-node.pc)")
-  export PKG_CONFIG_PATH
+  local build prefix compiler source
+  [[ -r $(dirname "$(realpath "$RAFTCTL_BIN")")/../cmake_install.cmake ]] || return 0
+  install_library
   LD_LIBRARY_PATH=$(pkg-config --variable=libdir raftctl-node)
   export LD_LIBRARY_PATH
-  compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
   for source in clusters/embed/counterd tests/programs/embed/{shards,store}; do
     # shellcheck disable=SC2046 # words are what pkg-config prints
     "$compiler" -Wall -Wextra -Werror "$CHECKOUT/$source.c" -o "$BATS_FILE_TMPDIR/${source##*/}" \

@@ -3,19 +3,14 @@
 # Programs that embed a node, built in each way that raftctl(3) describes.
 # bats file_tags=library,needs:cxx,needs:git
 load ../cli.bash
+load ../installed.bash
 
 export BATS_TEST_TIMEOUT=900 # one test compiles the library
 
 setup() {
   cluster_home
-  build=$(dirname "$(dirname "$(realpath "$RAFTCTL_BIN")")")
-  [[ -r $build/cmake_install.cmake ]] || skip "no build folder around $RAFTCTL_BIN"
+  install_library
   mkdir "$RAFTCTL_HOME/program"
-  prefix=$RAFTCTL_HOME/prefix
-  cmake --install "$build" --prefix "$prefix" > "$RAFTCTL_HOME/install.log"
-  PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name raftctl.pc)")
-  export PKG_CONFIG_PATH
-  compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
 }
 teardown() { cluster_down; }
 
@@ -69,7 +64,7 @@ build_project() {
 @test "embed: a CMake project fetches the sources with git, or adds their folder" {
   git init -q --bare "$RAFTCTL_HOME/raftctl.git"
   local git=(git -C "$CHECKOUT" "--git-dir=$RAFTCTL_HOME/raftctl.git" --work-tree=.
-    -c user.name=test -c user.email=test@localhost)
+    -c core.compression=0 -c user.name=test -c user.email=test@localhost)
   "${git[@]}" add CMakeLists.txt lib
   "${git[@]}" commit -qm sources
   expected="balance 42" build_project "include(FetchContent)" \

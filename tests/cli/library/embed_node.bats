@@ -3,19 +3,14 @@
 # The short interface, raftctl_node.h: programs with the installed shared library, of this version and of others.
 # bats file_tags=library,needs:cxx
 load ../cli.bash
+load ../installed.bash
 
 setup() {
   cluster_home
-  build=$(dirname "$(dirname "$(realpath "$RAFTCTL_BIN")")")
-  [[ -r $build/cmake_install.cmake ]] || skip "no build folder around $RAFTCTL_BIN"
+  install_library
   root=$CHECKOUT
-  prefix=$RAFTCTL_HOME/prefix
-  cmake --install "$build" --prefix "$prefix" > "$RAFTCTL_HOME/install.log"
-  PKG_CONFIG_PATH=$(dirname "$(find "$prefix" -name raftctl-node.pc)")
-  export PKG_CONFIG_PATH
   LD_LIBRARY_PATH=$(pkg-config --variable=libdir raftctl-node)
   export LD_LIBRARY_PATH
-  compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
   mkdir "$RAFTCTL_HOME/program"
   cd "$RAFTCTL_HOME/program" || return
   (umask 077 && head -c 32 /dev/urandom > key)
