@@ -197,7 +197,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
 @test "backup: the data of each earlier version can be recovered" {
   for archive in "$CHECKOUT"/tests/compat/data/*/kv.tar.xz; do
     rm -rf kv new
-    tar -xf "$archive"
+    tar -xf "$archive" --exclude 'kv/n[2-4]'
     raftnode --spec kv/cluster.json --id 2 --data new --recover kv/n5
     assert_equal "$(raftnode --dump new --first -2 --last -2 --json)" "$(raftnode --dump kv/n5 --first -1 --json)"
     assert_equal "$(last_entry new '["index"] - 1')" "$(raftnode --dump kv/n5 --first -1 | awk '{print $1}')"
