@@ -23,6 +23,10 @@ expect_kinds() {
   run_page raftctl-json.7 "$PATIENT"
 }
 
+@test "the schema is valid, and agrees with the sources" {
+  validate
+}
+
 @test "the schema has each field of the commands that judge a cluster" {
   raftctl up 3 -d -c json
   export RAFTCTL_CLUSTER=json
