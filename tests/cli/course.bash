@@ -79,20 +79,32 @@ stop() {
 
 # call I METHOD PATH [BODY [OPTION..]]: prints the body of the answer.
 call() {
-  curl -s --max-time "$ANSWER" -X "$2" ${4:+-d "$4"} "${@:5}" "http://$IP:$(port "$1")$3"
+  curl -s --max-time "$ANSWER" -X "$2" ${4:+-d "$4"} "${@:5}" "http://$IP:$((BASE + 2 * $1))$3"
 }
 
 # code I METHOD PATH [BODY]: prints the HTTP status.
 code() { call "$1" "$2" "$3" "${4:-}" -o /dev/null -w '%{http_code}'; }
 
-status() { call "$1" GET /status; }
+# fetch_status I: sets STATE to the status of node I. Most requests are of this kind, and a start of curl costs 10 ms.
+fetch_status() {
+  local socket result=0
+  { exec {socket}<> "/dev/tcp/$IP/$((BASE + 2 * $1))"; } 2> /dev/null || return
+  printf 'GET /status HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$IP" >&"$socket"
+  read -r -N 65536 -t "$ANSWER" -u "$socket" STATE || result=$?
+  exec {socket}>&-
+
+  # read returns 1 at the end of the stream.
+  ((result == 1)) && [[ $STATE == *$'\r\n\r\n'* ]] || return
+  STATE=${STATE#*$'\r\n\r\n'}
+}
+
+status() { fetch_status "$1" && echo "$STATE"; }
 view() { call "$1" GET /force-view-state-machine; }
 
 # field I NAME: prints a field of the status of node I.
 field() {
-  local text
-  text=$(status "$1") || return 1
-  [[ $text =~ \"$2\":\"?([A-Za-z0-9_]+) ]] && echo "${BASH_REMATCH[1]}"
+  fetch_status "$1" || return 1
+  [[ $STATE =~ \"$2\":\"?([A-Za-z0-9_]+) ]] && echo "${BASH_REMATCH[1]}"
 }
 
 # eventually COMMAND..: repeats the command until it succeeds.
@@ -120,9 +132,8 @@ gets() { GOT=$("${@:2}") && [[ $GOT == "$1" ]]; }
 
 # stance I: prints the role of node I, its term and its leader, all from one answer.
 stance() {
-  local text
-  text=$(status "$1") || return 1
-  [[ $text =~ ^\{\"role\":\"(Leader|Candidate|Follower)\",\"term\":([0-9]+),.*\"leader\":\"?([a-z0-9]+) ]] &&
+  fetch_status "$1" || return 1
+  [[ $STATE =~ ^\{\"role\":\"(Leader|Candidate|Follower)\",\"term\":([0-9]+),.*\"leader\":\"?([a-z0-9]+) ]] &&
     echo "${BASH_REMATCH[*]:1}"
 }
 

@@ -10,7 +10,7 @@ PAGE=raftctl-hosts.7
 
 # on HOST COMMAND..: runs a command on a host, in the folder of its administrator.
 on() {
-  nsenter -t "${NET[$1]}" -n -m env PATH="$DIR/bin:/opt:$PATH" bash -c 'cd "$0" && exec "$@"' "$DIR/$1/home" "${@:2}" 3>&-
+  nsenter -t "${NET[$1]}" -n -m env -C "$DIR/$1/home" PATH="$DIR/bin:/opt:$PATH" "${@:2}" 3>&-
 }
 
 # type_on HOST SECTION NUMBER [EDIT]: runs commands of the page; EDIT is for sed, to have them for another host.
@@ -117,8 +117,10 @@ write_on() {
 }
 
 await_writes() {
-  local goal=$(($(wc -l < "$DIR/acknowledged") + 5))
-  until [[ $(wc -l < "$DIR/acknowledged") -ge $goal ]]; do kill -0 "$WRITER"; poll_pause; done
+  local keys goal
+  mapfile keys < "$DIR/acknowledged"
+  goal=$((${#keys[@]} + 5))
+  until mapfile keys < "$DIR/acknowledged" && ((${#keys[@]} >= goal)); do kill -0 "$WRITER"; poll_pause; done
 }
 
 # check_writes HOST..: each of these nodes has all acknowledged writes.
