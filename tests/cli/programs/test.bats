@@ -114,6 +114,14 @@ END
   assert_output --partial 'cluster rivals is UNSAFE'
 }
 
+@test "test fails if its command leaves a script unfinished, unless it kills the script" {
+  mkfifo out
+  local begin='raftctl run - <<< "wait term>=1000 -t 10m" > out & read -r _ < out'
+  run -11 run_script 1 <<< "raftctl put a 1; $begin"
+  assert_output --partial 'run - was still running'
+  run -0 run_script 1 <<< "raftctl put a 1; $begin; kill \$!"
+}
+
 @test "test may try a client's name until it exists, but fails for one that never does" {
   require_pidfd_getfd
   try='raftctl put colour blue; raftctl heal worker'
@@ -193,7 +201,8 @@ END
   run -0 run_script 1 << 'END'
 curl -sf "http://$RAFTCTL_ADDRESSES/health"
 raftctl heal --reset 2> before.txt
-raftctl partition isolate app
+raftctl link app delay=1ms
+curl -sf "http://$RAFTCTL_ADDRESSES/health"
 raftctl heal --reset 2>> before.txt
 raftctl heal 2>> before.txt
 raftctl heal --reset 2> after.txt

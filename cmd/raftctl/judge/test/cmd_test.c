@@ -328,6 +328,7 @@ static struct test_end describe_end(const struct call *call, const char *reason)
 
 static void finish_leftovers(void)
 {
+    leftovers_record_checks((struct test_jobs){}, true);
     leftovers_await_chaos(nullptr);
     leftovers_stop_own_clusters();
 }

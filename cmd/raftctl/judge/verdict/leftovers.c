@@ -25,7 +25,7 @@ enum { END_MS = 30000, GUARD_MS = 60000, EXIT_MS = 1000 };
 enum { WORDS_MAX = 32 }; /* enough for the global options and the command's name */
 
 #define ADVICE                                                                                     \
-    "wait for its exit code: wait $! in bats (a bare wait discards it), or its wait() in pytest"
+    "wait for its exit code: wait $! in a shell (a bare wait discards it), or wait() in Python"
 
 struct leftover {
     pid_t pid;
@@ -265,7 +265,9 @@ static void record_running_checks(struct test_jobs jobs, bool is_last)
             continue;
         }
 
-        if (has_withdrawn(at->pid)) {
+        /* The test may just have sent it a signal. */
+        await_start(at->pid);
+        if (has_withdrawn(at->pid) || await_end(at, 0, 0)) {
             continue;
         }
 

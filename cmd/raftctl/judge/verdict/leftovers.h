@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The raftctl processes that a bats or pytest test has left, found by RAFTCTL_HOME in their
- * environment.
+ * The raftctl processes that a test has left, found by RAFTCTL_HOME in their environment.
  *
  * A check (wait, assert, run or chaos) in the background has tested nothing unless the test
  * collects its exit code. Only the test's shell or interpreter knows whether it has, so the library
