@@ -198,12 +198,12 @@ struct raft_recipe_confine {
 
 enum raft_recipe_wire { RAFT_RECIPE_AUTO, RAFT_RECIPE_BYTES, RAFT_RECIPE_ETCD };
 
-/* It is large, and owns no memory. */
 /* A server with stops_children waits for its own processes, so only it learns how they end. */
 #define RAFT_RECIPE_UNSEEN_CRASHES                                                                 \
     "raftctl does not see crashes of the server's child processes; look for them in the nodes' "   \
     "logs"
 
+/* It is large, and owns no memory. */
 struct raft_recipe {
     char each[RAFT_RECIPE_TEXT_BYTES];     /* the text for one node in {all} and {peers} */
     char join[RAFT_RECIPE_RULE_BYTES];     /* the separator between these texts */

@@ -390,7 +390,7 @@ static void note_uncompared_data(const struct raft_supervisor *supervisor)
     tell_test(supervisor, &(struct raft_ledger_line){RAFT_LEDGER_NOTE, key.text, .text = text});
 }
 
-/* Tells the test what was not checked on servers. */
+/* Enters what was not checked on servers. */
 static void note_limits(const struct raft_supervisor *supervisor)
 {
     static struct raft_recipe recipe; /* static because it is large */
@@ -406,10 +406,8 @@ static void note_limits(const struct raft_supervisor *supervisor)
     }
 
     if (recipe.stops_children) {
-        raft_text_format(text, sizeof text,
-                         "raftctl: note: in cluster %s, " RAFT_RECIPE_UNSEEN_CRASHES,
-                         supervisor->paths.name);
-        tell_test(supervisor, &(struct raft_ledger_line){RAFT_LEDGER_NOTE, .text = text});
+        enter(supervisor, (struct raft_ledger_line){.mark = RAFT_LEDGER_NOTE},
+              "raftctl: note: in cluster %s, " RAFT_RECIPE_UNSEEN_CRASHES, supervisor->paths.name);
     }
 }
 

@@ -23,6 +23,9 @@ sys.exit(3)
 END
   printf '%s\n' 'run: python3 server.py {port}' 'stops_children: true' 'stop_code: 3' > recipe.yaml
   cluster_up 1 -f recipe.yaml
+  RAFTCTL_TEST_WARNINGS='' run -0 raftctl run - <<< 'assert up n1'
+  assert_output --partial 'does not see crashes'
+
   raftctl stop n1 -t 60
   raftctl logs n1 | grep 'the child has exited with 0'
   run -0 raftctl events

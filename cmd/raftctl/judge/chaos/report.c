@@ -515,9 +515,6 @@ void chaos_report(struct chaos *chaos)
         report_detail(chaos, not_checked, "not checked:", "early_faults",
                       CHAOS_EARLY_FAULT "; " CHAOS_LATE_ADVICE);
     }
-    if (chaos->recipe != nullptr && chaos->recipe->stops_children) {
-        report_fact(chaos, not_checked, "not checked:", "children", RAFT_RECIPE_UNSEEN_CRASHES);
-    }
     report_missed_traffic(chaos, not_checked);
     if (chaos->has_undone_user_faults) {
         report_fact(chaos, not_checked, "not checked:", "recovery",

@@ -166,14 +166,16 @@ static void finish(struct experiment *run)
 
     /* After a signal, the user does not want to wait for a comparison of the data. */
     run->period.has_compared = run->code >= EXIT_SIGNAL;
+    run->period.names_remarks = run->code < EXIT_SIGNAL;
     period_review(&run->period, run->call);
     judge(run);
+    failover_show_progress(run, "");
+    period_print_remarks(&run->period);
     if (run->period.ledger.is_incomplete) {
         call_warn(run->call, "%s" PERIOD_INCOMPLETE, run->label);
     }
     period_finish(&run->period);
 
-    failover_show_progress(run, "");
     const char *by = run->subject.by.name;
     raft_text_escape((struct raft_span){by, strlen(by)}, result->by, sizeof result->by);
     raft_json_add_string(result->settings, "--by", result->by);

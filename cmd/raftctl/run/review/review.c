@@ -12,6 +12,7 @@
 #include "command/mistakes.h"
 #include "command/test_warnings.h"
 #include "project/cluster_list.h"
+#include "project/recipes.h"
 #include "review/replicas.h"
 #include "shm/run.h"
 #include "supervisor/audit.h"
@@ -254,6 +255,12 @@ int review_with_remarks(struct call *call, enum review_depth depth, struct raft_
         review_for_last_time(call);
     } else if (depth != REVIEW_EVENTS || has_gap) {
         compare_replicas(call, remarks);
+    }
+
+    /* The supervisor enters the same note when the run ends. */
+    if (remarks != nullptr && raft_view_runs_servers(call->view) &&
+        recipes_read_stored(call)->stops_children) {
+        add_remark(remarks, OMITTED_NOTE, call->paths.name, RAFT_RECIPE_UNSEEN_CRASHES);
     }
 
     struct raft_json *request = request_new(call, "audit");

@@ -19,8 +19,8 @@ enum review_depth {
 /* Opens the call's cluster, and reviews it if it runs. Returns an exit code. */
 int review_cluster(struct call *call, enum review_depth depth);
 
-/* Does the same at the end of a command's period. Appends a sentence to the array `remarks` for the
- * members that were not compared, and for each fault that has had no effect so far. */
+/* Does the same at the end of a command's period. Appends a sentence to the array `remarks` for
+ * what could not be checked, and for each fault that has had no effect so far. */
 int review_with_remarks(struct call *call, enum review_depth depth, struct raft_json *remarks);
 
 /* With this variable, the next three functions do nothing. The end of a test sets it for `down`. */
