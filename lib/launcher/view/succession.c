@@ -816,6 +816,16 @@ static struct raft_failover make_failover(const struct raft_succession *successi
         failover.cause = RAFT_FAILOVER_TRANSFER;
     }
 
+    /* A server stops taking writes when it asks its successor, and not only at the deciding vote.
+     */
+    raft_time asked_us = succession->asked_us;
+    if (failover.cause == RAFT_FAILOVER_TRANSFER && is_recent(step, asked_us) &&
+        asked_us < failover.begin.cluster_us) {
+        failover.begin = raft_succession_go_back(step->reading, step->now,
+                                                 measure_us(asked_us, step->now.cluster_us));
+        gap_us = measure_us(asked_us, end.cluster_us);
+    }
+
     /* Without terms, a successor does not prove that the former leader has stopped. */
     if (failover.cause == RAFT_FAILOVER_UNKNOWN && step->reading->lacks_votes &&
         !succession->has_left) {

@@ -100,6 +100,14 @@ struct raft_failover {
     uint64_t failed_elections;   /* other terms that began meanwhile and got no leader */
 };
 
+/* A new leader may be the first sign that the old one has stopped, as between two probes. The
+ * failover has then taken an unknown time. Only in frozen time can it take none. */
+static inline bool raft_failover_has_duration(const struct raft_failover *failover)
+{
+    return failover->timing != RAFT_FAILOVER_UNTIMED &&
+           (failover->duration_us > 0 || failover->was_frozen);
+}
+
 enum { RAFT_REPAIRS_MAX = 8 };
 enum { RAFT_VIEW_PROBES_RENEWED_US = 1000000 }; /* by then every probe has been read again */
 

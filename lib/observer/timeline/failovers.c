@@ -138,8 +138,7 @@ struct raft_failover_summary raft_failovers_summarize(const struct raft_failover
             continue;
         }
 
-        /* Leaders that overlap say nothing about the time to replace one. */
-        if (one->duration_us == 0) {
+        if (!raft_failover_has_duration(one)) {
             summary.overlap_count++;
             continue;
         }
@@ -177,7 +176,7 @@ static void add_row(struct raft_json *row, const struct raft_failover *one, uint
     add_ms(row, "begin_ms", is_timed, ((int64_t)one->begin.ns - (int64_t)from) / 1000);
     add_ms(row, "end_ms", true, (int64_t)(one->end.ns - from) / 1000);
     add_ms(row, "first_candidate_ms", one->has_candidate, (int64_t)one->candidate_us);
-    add_ms(row, "duration_ms", is_timed, (int64_t)one->duration_us);
+    add_ms(row, "duration_ms", raft_failover_has_duration(one), (int64_t)one->duration_us);
     add_ms(row, "no_majority_ms", is_timed, (int64_t)one->no_majority_us);
     raft_json_add_bool(row, "approximate", one->timing == RAFT_FAILOVER_APPROXIMATE);
 }
@@ -197,7 +196,7 @@ void raft_failovers_add_json(const struct raft_failovers *failovers, uint64_t fr
     raft_json_add_count(sums, "count", summary.count);
     add_ms(sums, "median_ms", summary.count > summary.frozen_count + summary.overlap_count,
            (int64_t)summary.median_us);
-    add_ms(sums, "worst_ms", summary.count > 0, (int64_t)summary.worst_us);
+    add_ms(sums, "worst_ms", summary.count > summary.overlap_count, (int64_t)summary.worst_us);
     raft_json_add_count(sums, "approximate", summary.approximate_count);
     raft_json_add_count(sums, "transfers", summary.transfer_count);
     raft_json_add_count(sums, "suspends", summary.suspend_count);

@@ -42,7 +42,7 @@ struct raft_failover_summary {
     size_t approximate_count; /* of these */
     size_t no_majority_count; /* of these */
     size_t frozen_count;      /* of these; they are in no median, and not in no_majority_count */
-    size_t overlap_count;     /* the same for those without a gap between the two leaders */
+    size_t overlap_count;     /* the same for those without a gap that could be measured */
     size_t median_count;      /* the rest of these, which majority_median_us is about */
     size_t transfer_count;
     size_t suspend_count;

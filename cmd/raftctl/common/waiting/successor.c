@@ -223,7 +223,7 @@ static void print_successor(const struct watch *watch)
     const struct call *call = watch->call;
     const struct raft_failover failover = join_failovers(watch);
     const struct raft_view_node *node = raft_view_find(call->view, failover.new_leader.id);
-    bool is_timed = failover.timing != RAFT_FAILOVER_UNTIMED;
+    bool is_timed = raft_failover_has_duration(&failover);
     bool is_approximate = failover.timing == RAFT_FAILOVER_APPROXIMATE || raft_view_is_polled(node);
 
     char ending[192] = "";

@@ -73,9 +73,7 @@ static struct cells make_cells(const struct raft_incident *incident)
         write_duration(failover->candidate_us, "", cells.first_candidate);
     }
 
-    /* If the old leader was never seen to stop, nothing shows how long its replacement took. */
-    bool has_no_gap = failover->cause == RAFT_FAILOVER_REPLACED && failover->duration_us == 0;
-    if (failover->timing != RAFT_FAILOVER_UNTIMED && !has_no_gap) {
+    if (raft_failover_has_duration(failover)) {
         write_duration(failover->duration_us, raft_failover_mark(failover), cells.failover);
     }
     return cells;
@@ -88,6 +86,9 @@ static void summarize_failovers(const struct raft_failover_summary *sum, char te
     char worst[CELL_TEXT];
     write_duration(sum->majority_median_us, "", median);
     write_duration(sum->worst_us, "", worst);
+    if (sum->overlap_count == sum->count) {
+        raft_text_format(worst, sizeof worst, "unknown");
+    }
 
     if (sum->count > 1 && sum->no_majority_count == sum->count) {
         raft_text_append(text, SUMMARY_TEXT, "%zu failovers: worst %s; all waited for a majority\n",
@@ -110,7 +111,7 @@ static void summarize_failovers(const struct raft_failover_summary *sum, char te
         }
         if (sum->overlap_count > 0) {
             raft_text_append(text, SUMMARY_TEXT,
-                             "not in the median: %zu without a gap between the leaders\n",
+                             "not in the median: %zu without a gap that could be measured\n",
                              sum->overlap_count);
         }
     }

@@ -190,7 +190,7 @@ static void write_failover(const struct top_model *model, char *text, size_t byt
     const struct raft_failovers failovers = top_model_failovers(model);
     const struct raft_failover *last = raft_failovers_present(&failovers);
     text[0] = '\0';
-    if (last != nullptr && last->timing != RAFT_FAILOVER_UNTIMED &&
+    if (last != nullptr && raft_failover_has_duration(last) &&
         last->new_leader.id == model->view.leader) {
         char time[TOP_WORDS_TIME];
         snprintf(text, bytes, "%s %s",

@@ -48,7 +48,7 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
 
     for (size_t i = first; i < failovers.count; i++) {
         const struct raft_failover *one = &failovers.list[i];
-        bool is_timed = one->timing != RAFT_FAILOVER_UNTIMED;
+        bool is_timed = raft_failover_has_duration(one);
         bool is_approximate = one->timing == RAFT_FAILOVER_APPROXIMATE;
 
         pen = top_pane_row(frame, box, (int)(i - first));

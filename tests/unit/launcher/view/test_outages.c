@@ -415,6 +415,7 @@ static void a_handover_that_only_the_successor_reports_is_no_failover(void **sta
     elect(1005, 2);
     expect_list("");
     assert_int_equal(timeline->failovers.list[0].cause, RAFT_FAILOVER_TRANSFER);
+    assert_int_equal(timeline->failovers.list[0].duration_us, 5000);
 
     /* An old request explains nothing. */
     trace(2000, 3, RAFT_TRACE_TRANSFER_ASKED, 2);
@@ -455,6 +456,16 @@ static void a_requested_transfer_is_planned_without_any_message(void **state)
         elect(ms + rows[i].delay_ms + 5, 3 - leader);
         assert_int_equal(timeline->failovers.list[i].cause, rows[i].cause);
     }
+}
+
+static void a_handover_between_two_probes_has_no_duration(void **state)
+{
+    (void)state;
+    begin_run(false);
+    ask_to_hand_over(1000, 1, 2, RAFT_SHM_HANDOVER_SENT);
+    elect(1200, 2);
+    assert_int_equal(timeline->failovers.list[0].cause, RAFT_FAILOVER_TRANSFER);
+    assert_false(raft_failover_has_duration(&timeline->failovers.list[0]));
 }
 
 /* Two processes report that the machine has slept for the last minute. */
@@ -963,6 +974,7 @@ int main(void)
         TEST(a_commit_during_a_handover_ends_an_outage),
         TEST(a_handover_that_only_the_successor_reports_is_no_failover),
         TEST(a_requested_transfer_is_planned_without_any_message),
+        TEST(a_handover_between_two_probes_has_no_duration),
         TEST(a_suspend_lengthens_no_outage),
         TEST(a_suspend_blames_no_node_and_enters_no_median),
         TEST(a_full_chart_keeps_its_incidents),
