@@ -227,6 +227,11 @@ static int print_end(const char *source, struct copy *copy)
         error = copy_read_entry(copy, copy->state.last, &last);
     }
 
+    /* A log that has opened and is empty ends at 0, like that of a node that has just started. */
+    if (error == RAFT_NOT_FOUND && copy->from != nullptr && copy->state.last == 0) {
+        error = RAFT_OK;
+    }
+
     copy_close(copy);
     if (error != RAFT_OK) {
         return fail_job("dump", error, copy->message);

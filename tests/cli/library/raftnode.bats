@@ -208,6 +208,11 @@ end() {
   end KILL
   run -65 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/new" --key none
   assert_output --regexp "belongs to node n11 .* no entries, term or vote, .*--id .*delete $DIR/new/data.mdb$"
+
+  # `backup` and `restore` ask for the end of every log, and pass any complaint on.
+  run -0 "$RAFTNODE" --dump "$DIR/new" --position
+  assert_output --regexp '^\{"index":0,'
+
   rm "$DIR/new/data.mdb"
   launch --spec "$DIR/spec" --id 1 --data "$DIR/new"
   assert_equal "$READY" ok

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/stderr.h"
 #include "children/child.h"
 #include "children/node_program.h"
 
@@ -88,13 +89,18 @@ int log_describe(const char *path, struct log_description *about)
         return code;
     }
 
+    if (raft_json_integer(json, "index", 0) == 0) {
+        raft_stderr_print("raftctl: %s: the log has no entries\n", path);
+        code = EXIT_USAGE;
+    }
+
     about->cluster = strtoull(raft_json_string(json, "cluster", ""), nullptr, 16);
     snprintf(about->name, sizeof about->name, "%s", raft_json_string(json, "name", ""));
     snprintf(about->app, sizeof about->app, "%s", raft_json_string(json, "app", ""));
     snprintf(about->made, sizeof about->made, "%s", raft_json_string(json, "made", ""));
     snprintf(about->stopped, sizeof about->stopped, "%s", raft_json_string(json, "stopped", ""));
     raft_json_free(&json);
-    return EXIT_DONE;
+    return code;
 }
 
 bool log_end_read(const char *parent, raft_id id, struct log_end *end)
