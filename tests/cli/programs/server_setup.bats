@@ -81,6 +81,14 @@ END
   refute_output --partial probe
 }
 
+@test "up names a node that has exited before the setup, and does not wait for its timeout" {
+  write_setup_recipe
+  sed -i '1i import sys; sys.argv[2] == "3" and sys.exit("no licence")' server.py
+  run -1 raftctl up 3 -d -c default -f recipe.yaml -t 1h
+  assert_output --partial 'no licence'
+  raftctl allow crash
+}
+
 @test "a redirected setup step is not done until another node accepts it" {
   write_setup_recipe
   echo 307 | tee 1.status > 2.status

@@ -463,6 +463,22 @@ static int explain_death(struct wait_run *run)
     return explain(run, EXIT_NODE_DIED, text);
 }
 
+static bool stays_dead(const struct wait_run *run, const struct raft_view_node *node)
+{
+    return (run->died_slots >> node->slot & 1) != 0 && node->process == RAFT_SHM_PROCESS_DOWN;
+}
+
+static bool lost_node(const struct wait_run *run)
+{
+    const struct raft_view *view = run->call->view;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (stays_dead(run, &view->nodes[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns whether so many voters have died, and stayed down, that the others are no majority. */
 static bool lost_quorum(const struct wait_run *run)
 {
@@ -470,9 +486,7 @@ static bool lost_quorum(const struct wait_run *run)
     uint32_t left = view->voters;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        bool votes = (node->member & RAFT_MEMBER_VOTER) != 0;
-        bool has_died = (run->died_slots >> node->slot & 1) != 0;
-        if (votes && has_died && node->process == RAFT_SHM_PROCESS_DOWN) {
+        if ((node->member & RAFT_MEMBER_VOTER) != 0 && stays_dead(run, node)) {
             left--;
         }
     }
@@ -611,6 +625,10 @@ static int check_cluster(struct wait_run *run, bool holds)
             return complain(run->call, EXIT_FALSE,
                             raft_view_has_votes(view) ? "fewer than a majority of the nodes are up"
                                                       : "no node is up");
+        }
+
+        if (waiting->needs_all && have_all_started(view) && lost_node(run)) {
+            return complain(run->call, EXIT_FALSE, "the start needs all nodes, but one has exited");
         }
 
         if (run->hides_leader && !holds) {

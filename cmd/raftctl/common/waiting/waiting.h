@@ -23,6 +23,7 @@ struct waiting {
     /* For `up`: also waits until no node is starting. Fails if so many nodes die that no majority
      * is left. */
     bool quorum_matters;
+    bool needs_all; /* it then fails as soon as one node has died and stays down */
     /* If set, the condition counts only after an event for which this is true. It gets the events
      * after `after`, up to that one. */
     bool (*is_awaited)(const struct raft_shm_event *event, const struct waiting *waiting);

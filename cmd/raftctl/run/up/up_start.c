@@ -16,7 +16,9 @@
 #include "dialect/names.h"
 #include "explain/explain_traffic.h"
 #include "notes/probed.h"
+#include "probe/marker.h"
 #include "project/lab.h"
+#include "project/recipes.h"
 #include "shm/event_text.h"
 #include "supervisor/supervisor.h"
 #include "time/parked.h"
@@ -309,6 +311,23 @@ static uint64_t choose_timeout_ms(const struct raft_view *view)
     return MIN(MAX(START_MS, TIMEOUTS * view->cluster.election_timeout / 1000), LONGEST_MS);
 }
 
+/* A recipe's `setup` begins when all nodes are up, and no role is shown before it has succeeded. */
+static bool awaits_setup(const struct call *call)
+{
+    if (!raft_view_runs_servers(call->view) || recipes_read_stored(call)->setup.count == 0) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        char folder[PATH_MAX];
+        raft_paths_node_data(&call->paths, call->view->nodes[i].id, folder, sizeof folder);
+        if (raft_probe_mark_setup(folder, false)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Waits for a leader. Waits only for running nodes if the cluster is frozen, shows no roles, or
  * needs an election that would take too long. Explains a failure, and returns the exit code.
  * start_seq is the number of the last event before the nodes were started. */
@@ -320,6 +339,7 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
 
     int code;
     if (raft_view_reads_traffic(call->view)) {
+        waiting.needs_all = true;
         code = waiting_for(call, &waiting, "up all");
         if (code == EXIT_DONE) {
             listen_for_leader(call, waiting.timeout_ms);
@@ -327,8 +347,10 @@ static int wait_for_leader(struct call *call, uint64_t start_seq)
             return EXIT_DONE;
         }
     } else if (raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
+        waiting.needs_all = awaits_setup(call);
         code = wait_for_election(call, &waiting);
     } else {
+        waiting.needs_all = true;
         code = waiting_for(call, &waiting, "up all");
         if (code == EXIT_DONE) {
             say(call,
