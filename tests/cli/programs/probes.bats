@@ -320,6 +320,7 @@ END
   assert_equal "$code" 11
   assert_output --partial "several nodes of the healed cluster claim to be the leader"
   grep -F "several nodes of the healed cluster claim to be the leader" two.out
+  assert_line --regexp 'waiting .*n1 is leader.*n2 is leader'
 }
 
 @test "probes: the timeline shows no term while a follower shows none" {

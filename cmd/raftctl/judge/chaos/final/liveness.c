@@ -164,7 +164,7 @@ static int wait_for_roles(struct chaos *chaos, bool *is_stable)
         ms += 2 * chaos_timeout_ms(chaos);
     }
 
-    if (chaos_runs_servers(chaos) && chaos->call->view->leader == 0) {
+    if (chaos_runs_servers(chaos) && !chaos_has_one_leader(chaos)) {
         char states[CHAOS_STATES_BYTES];
         chaos_describe_nodes(chaos, UINT64_MAX, states, sizeof states);
         say(chaos->call, "waiting up to %g s for a stable leader: %s", (double)ms / 1000, states);
@@ -185,9 +185,8 @@ static int wait_for_roles(struct chaos *chaos, bool *is_stable)
              chaos_now_ms(chaos) < end_ms);
 
     /* A former leader may learn of its successor late. */
-    while (*is_stable && chaos_goes_on(chaos, code) && chaos_has_rivals(chaos) &&
-           chaos_now_ms(chaos) < end_ms) {
-        code = chaos_watch(chaos);
+    if (*is_stable && code == EXIT_DONE && chaos_has_rivals(chaos)) {
+        code = chaos_outwait_rivals(chaos, end_ms - MIN(end_ms, chaos_now_ms(chaos)));
     }
     return code;
 }

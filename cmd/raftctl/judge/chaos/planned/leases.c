@@ -11,6 +11,7 @@
 #include "chaos/planned/rows.h"
 #include "chaos/random/apply.h"
 #include "chaos/setup.h"
+#include "chaos/waiting.h"
 #include "chaos/watch.h"
 
 enum { WATCH_MS = 1000 }; /* enough for several probes and requests on each node */
@@ -73,7 +74,9 @@ static const char *await_turn(struct play *play, enum raft_fault_kind kind)
     uint64_t least_ms = chaos_timeout_ms(chaos) + UINT64_C(3) * WATCH_MS;
     uint64_t latest_ms = play->limit_ms - MIN(least_ms, play->limit_ms);
     uint64_t end_ms = MIN(latest_ms, chaos_now_ms(chaos) + chaos_recovery_ms(chaos));
+    struct chaos_waiting waiting = chaos_waiting_begin(chaos, "one leader with a follower");
     while (!is_ready(chaos) && watch_once(play, end_ms)) {
+        chaos_waiting_announce(chaos, &waiting, end_ms - MIN(end_ms, chaos_now_ms(chaos)));
     }
 
     if (!chaos_goes_on(chaos, play->code)) {
