@@ -74,8 +74,7 @@ _raftctl_ensure_down() {
   *) return 0 ;;
   esac
 
-  # The usual teardown needs no trap. The trap has one line, for the same reason as that of a scope.
-  [[ $(declare -f $teardown) != *cluster_down* ]] || return 0
+  # The trap has one line, for the same reason as that of a scope.
   # shellcheck disable=SC2064
   trap "[[ \${FUNCNAME:-} != $teardown || ! -d \${CLUSTER_HOME:-} ]] || cluster_down || true; ${_RAFTCTL_LEAVE:-}" RETURN
 }

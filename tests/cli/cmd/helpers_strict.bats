@@ -302,6 +302,7 @@ END
 
 @test "a home gets its verdict even if its teardown does not call cluster_down" {
   write_tests own.bats << 'END'
+teardown() { [[ $BATS_TEST_DESCRIPTION == correct ]] || return 0; cluster_down; }
 ATtest "typo" { cluster_home; raftctl load --rte 50 || true; }
 ATtest "correct" { cluster_up 1; }
 END
