@@ -28,6 +28,7 @@ struct client_use {
     uint64_t during;   /* contacted over TCP while the fault was active */
     uint64_t bypassed; /* contacted with a protocol that faults do not affect */
     bool has_proxy;
+    bool was_hosted;   /* by `exec`, while the fault was active */
     bool is_runner;    /* the command of `raftctl test` */
     bool splits_nodes; /* the fault also affects a link between two nodes */
 };
@@ -94,25 +95,47 @@ static bool describe_miss(const struct raft_fault *fault, const struct client_us
 
     /* A client that was idle during the fault is judged by the nodes that it used before. */
     uint64_t used = use->during != 0 ? use->during : use->ever;
-    if ((used & use->affected) != 0) {
+    if ((used & use->affected) == 0) {
+        raft_text_format(
+            text, RAFT_SHM_DETAIL,
+            "f%" PRIu64 " had no effect on client %s, which used %s but not %s. Target "
+            "the nodes that it uses (raftctl status lists them), or all nodes",
+            fault->id, use->name, name_nodes(use, used).text, name_nodes(use, use->affected).text);
+        return true;
+    }
+
+    if (use->during != 0 || use->was_hosted || use->has_proxy || use->is_runner) {
         return false;
     }
 
     raft_text_format(text, RAFT_SHM_DETAIL,
-                     "f%" PRIu64 " had no effect on client %s, which used %s but not %s. Target "
-                     "the nodes that it uses (raftctl status lists them), or all nodes",
-                     fault->id, use->name, name_nodes(use, used).text,
-                     name_nodes(use, use->affected).text);
+                     "f%" PRIu64 " had no effect on client %s, which was not running. Run it "
+                     "during the fault with raftctl exec %s -- COMMAND",
+                     fault->id, use->name, use->name);
     return true;
 }
 
-/* A client that has left its proxy looks like an idle one, so this is only a remark. Returns
- * whether there is one. */
+/* Does the fault hold back the replies of a node, while the client's requests still reach it? */
+static bool cuts_only_replies(const struct raft_fault *fault, const struct client_use *use)
+{
+    return !raft_link_is_shaped(&fault->link) && (use->affected & ~fault->row[use->slot]) != 0;
+}
+
+/* A correct client may be idle during a fault, so this is only a remark. Returns whether there is
+ * one. */
 static bool describe_idle(const struct raft_fault *fault, const struct client_use *use,
                           char text[RAFT_SHM_DETAIL])
 {
-    if (!use->has_proxy || use->during != 0) {
+    if (use->during != 0) {
         return false;
+    }
+
+    if (!use->has_proxy) {
+        raft_text_format(text, RAFT_SHM_DETAIL,
+                         "client %s was not seen to use a node during f%" PRIu64
+                         ", so that fault may have had no effect on it",
+                         use->name, fault->id);
+        return !use->splits_nodes && !cuts_only_replies(fault, use); /* That has its own remark. */
     }
 
     raft_text_format(text, RAFT_SHM_DETAIL,
@@ -122,12 +145,6 @@ static bool describe_idle(const struct raft_fault *fault, const struct client_us
                      "use raftctl test -- COMMAND",
                      use->name, fault->id);
     return true;
-}
-
-/* Does the fault hold back the replies of a node, while the client's requests still reach it? */
-static bool cuts_only_replies(const struct raft_fault *fault, const struct client_use *use)
-{
-    return !raft_link_is_shaped(&fault->link) && (use->affected & ~fault->row[use->slot]) != 0;
 }
 
 /* The protocol may need no handshake, and the client may wait for something that it has requested
@@ -233,6 +250,7 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
             .during = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_TCP, fault->id),
             .bypassed = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_OTHER, 0),
             .has_proxy = raft_shm_client_has_proxy(shm, slot),
+            .was_hosted = raft_shm_client_was_hosted(shm, slot, fault->made),
             .is_runner = raft_shm_client_is_runner(shm, slot)};
         if (use.affected == 0) {
             continue;

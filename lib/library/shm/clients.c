@@ -36,6 +36,7 @@ struct client_room {
     struct raft_shm_client_activities activities;
     struct raft_link_queue queues[2 * RAFT_NODES_MAX]; /* see find_queue() */
     uint8_t was_broken;                                /* a needed node */
+    raft_time hosted; /* when a process of `exec` last began or ended */
 };
 
 void raft_shm_client_add(struct raft_shm *shm, uint32_t slot, const char *name)
@@ -209,6 +210,9 @@ bool raft_shm_needed_was_broken(const struct raft_shm *shm, uint32_t slot)
 
 void raft_shm_client_note_host(const struct raft_shm *shm, uint32_t slot, bool is_host)
 {
+    raft_time now = raft_shm_now(shm);
+    raft_shm_client_room_write(shm, slot, offsetof(struct client_room, hosted), &now, sizeof now);
+
     struct flock lock = {.l_type = is_host ? F_RDLCK : F_UNLCK,
                          .l_start = HOSTS_OFFSET + slot * HOSTS_RANGE + getpid(),
                          .l_len = 1};
@@ -231,6 +235,18 @@ uint32_t raft_shm_client_next_host(const struct raft_shm *shm, uint32_t slot, ui
         lowest = (uint32_t)(lock.l_start - range);
     }
     return lowest;
+}
+
+bool raft_shm_client_was_hosted(const struct raft_shm *shm, uint32_t slot, raft_time since)
+{
+    /* A host writes the time before it releases its lock. */
+    if (raft_shm_client_next_host(shm, slot, 0) != 0) {
+        return true;
+    }
+
+    struct client_room room;
+    raft_shm_client_room_read(shm, slot, &room, sizeof room);
+    return room.hosted >= since;
 }
 
 const char *raft_shm_client_act_name(uint64_t act)

@@ -89,6 +89,8 @@ bool raft_shm_needed_was_broken(const struct raft_shm *shm, uint32_t slot);
 void raft_shm_client_note_host(const struct raft_shm *shm, uint32_t slot, bool is_host);
 /* Returns the lowest pid of such a process that is above `after`; 0 = there is none. */
 uint32_t raft_shm_client_next_host(const struct raft_shm *shm, uint32_t slot, uint32_t after);
+/* Returns whether there has been such a process at this time or later. */
+bool raft_shm_client_was_hosted(const struct raft_shm *shm, uint32_t slot, raft_time since);
 
 /* Returns a word such as "paused" for an enum raft_shm_client_act. */
 const char *raft_shm_client_act_name(uint64_t act);

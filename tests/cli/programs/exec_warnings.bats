@@ -18,6 +18,7 @@ teardown() { cluster_down; }
     # shellcheck disable=SC2086 # several arguments
     run -0 raftctl partition $partition
     assert_line 'raftctl: partition: warning: the clients a, b can still reach each other, because faults affect only their connections to nodes'
+    for name in a b; do raftctl exec "$name" -- true; done
   done
   for partition in 'a,b,n1 n2' 'isolate a'; do
     # shellcheck disable=SC2086 # several arguments
@@ -26,16 +27,22 @@ teardown() { cluster_down; }
   done
 }
 
-@test "heal warns of a client that has never tried to connect to a node" {
+@test "heal warns of a client that has never tried to connect to a node, or was not running" {
   for name in idle busy other; do raftctl exec "$name" -- true; done
   raftctl exec busy -- curl -s --noproxy '*' "http://$(raftctl port n1)/health"
   raftctl partition isolate idle
   raftctl partition --add isolate busy
+  raftctl exec busy -- true
   run -0 raftctl heal busy
   refute_output --partial warning
+  assert_output --partial 'client busy was not seen to use a node during f2'
   run -0 raftctl heal
   assert_line --partial 'warning: client idle has never tried to connect to a node, so the fault had no effect on it'
   refute_output --partial other
+
+  raftctl partition isolate busy
+  run -0 raftctl heal
+  assert_line --partial 'warning: f3 had no effect on client busy, which was not running'
 }
 
 @test "exec warns if it kills what the command has left running" {
@@ -96,10 +103,12 @@ END
 @test "a one-way cut that is healed before the client has sent anything gets a remark" {
   raftctl exec app -- bash -c ': < "/dev/tcp/$1"' - "$(raftctl port n1 | tr : /)"
   raftctl partition one-way app:all
+  raftctl exec app -- true
   run -0 raftctl heal --reset
   refute_output --partial 'no request'
 
   raftctl partition one-way all:app
+  raftctl exec app -- true
   run -0 raftctl heal --reset
   assert_output --partial 'no request of client app reached a node while f2 held back the replies'
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
