@@ -10,6 +10,7 @@ page=man/raftctl.1.md
 manual=$(cat "$page" 2>/dev/null || true)
 completion=$("$raftctl" names line -- '' 2>/dev/null || true)
 commands=$("$raftctl" names commands | grep -vxE 'exit-codes|options|targets|time')
+runs=$(cat tests/cli/*/*.bats 2>/dev/null | grep -vE '^ *#' | grep -E 'ctl|RAFTCTL' || true)
 {
   [[ -n $commands ]] || echo "cmd/raftctl:1: help lists no commands"
   for name in $commands; do
@@ -17,14 +18,13 @@ commands=$("$raftctl" names commands | grep -vxE 'exit-codes|options|targets|tim
       echo "cmd/raftctl:1: no help on command $name"
       continue
     fi
-    grep -qxF "### $name" <<<"$manual" || echo "$page:1: no section on command $name"
+    grep -qsxF "### $name" "$page" || echo "$page:1: no section on command $name"
     awk '/^options:/ { inside = 1; next } inside' <<<"$help" | grep -oE -- '^ +(-., )?--[a-z-]+' |
       grep -oE -- '--[a-z-]+' | while read -r option; do
-      grep -qF -- "$option" <<<"$manual" || echo "$page:1: option $option of $name is missing"
+      [[ $manual == *"$option"* ]] || echo "$page:1: option $option of $name is missing"
     done
     grep -qE "(^|[^a-z-])$name([^a-z-]|\$)" <<<"$completion" || echo "cmd/raftctl:1: completion does not know $name"
-    cat tests/cli/*/*.bats 2>/dev/null | grep -vE '^ *#' |
-      grep -qE "(raftctl|ctl|RAFTCTL(_BIN)?\}?\"?)( -[^ ]+| -c [^ ]+)* $name( |\$|\"|;)" ||
+    grep -qE "(raftctl|ctl|RAFTCTL(_BIN)?\}?\"?)( -[^ ]+| -c [^ ]+)* $name( |\$|\"|;)" <<<"$runs" ||
       echo "tests/cli:1: no bats file runs command $name"
   done
   while read -r name; do

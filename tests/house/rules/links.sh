@@ -13,15 +13,19 @@ without_code() { awk '/^```/ { inside = !inside } { print inside ? "" : $0 }' "$
 list_anchors() { without_code "$1" | sed -nE '/^#+ /{s///; s/[^A-Za-z0-9 _-]//g; s/ /-/g; s/.*/\L&/p}'; }
 
 check_links() {
-  local page=$1 line link file
-  without_code "$page" | grep -noE '\]\([^):]+\)' | while IFS=: read -r line link; do
+  local page line link file
+  local -A anchors
+  while read -r page; do
+    without_code "$page" | grep -HnoE --label="$page" '\]\([^):]+\)' || true
+  done | while IFS=: read -r page line link; do
     link=${link:2:-1}
     file=${page%"${page##*/}"}${link%%#*}
     [[ $link != \#* ]] || file=$page
     if [[ ! -e $file ]]; then
       echo "$page:$line: no such file: $link"
-    elif [[ $link == *\#* ]] && ! list_anchors "$file" | grep -qxF -- "${link#*#}"; then
-      echo "$page:$line: no such anchor: $link"
+    elif [[ $link == *\#* ]]; then
+      : "${anchors[$file]=$(list_anchors "$file")}"
+      [[ $'\n'${anchors[$file]}$'\n' == *$'\n'"${link#*#}"$'\n'* ]] || echo "$page:$line: no such anchor: $link"
     fi
   done
 }
@@ -30,13 +34,14 @@ check_links() {
 check_mentions() {
   local source line text name files section='\b[A-Z]{2,}( [A-Z]+)* in ' page='raft(ctl|node)(-[a-z]+)*'
   list_sources '\.(c|h|in|py|yaml)' lib cmd clusters |
-    xargs -r grep -HnoE "($section)?($page\([1-8]\)|man ([1-8] )?$page)|${section}raftctl help [a-z-]+" | while IFS=: read -r source line text; do
+    xargs -r grep -HnoP "($section)?($page\([1-8]\)|man ([1-8] )?$page)|${section}raftctl help [a-z-]+" | while IFS=: read -r source line text; do
     name=${text##* }
     [[ $name == raft* ]] || name=raftctl-$name
     [[ $name == *\) ]] || name+='(?)'
     name=${name/\(/.}
-    mapfile -t files < <(compgen -G "man/${name%)}.md")
-    if [[ ${#files[@]} -eq 0 ]]; then
+    # shellcheck disable=SC2206 # The name may be a pattern.
+    files=(man/${name%)}.md)
+    if [[ ! -e ${files[0]} ]]; then
       echo "$source:$line: no such page: $text"
     elif [[ $text == *' in '* ]] && ! grep -qiE "^##.* ${text% in *}\$" "${files[@]}"; then
       echo "$source:$line: no such section: $text"
@@ -46,7 +51,7 @@ check_mentions() {
 
 # A header may leave out the first directories of a file's path, as an include does.
 check_paths() {
-  list_sources '\.h' lib | xargs -r grep -HnE '^ *\*|/\*' | awk -F: '
+  list_sources '\.h' lib | xargs -r grep -HnE '(^ *\*|/\*).*[a-z_0-9]/' | awk -F: '
     NR == FNR {
       for (path = $0; path != ""; sub(/^[^\/]*\/?/, "", path)) known[path] = 1
       for (path = $0; sub(/\/[^\/]*$/, "", path);) known[path] = 1
@@ -63,9 +68,7 @@ check_paths() {
 }
 
 {
-  { ls ./*.md && list_sources '\.md' .github clusters cmd lib man tests; } 2>/dev/null | sed 's|^\./||' | while read -r page; do
-    check_links "$page"
-  done
+  { ls ./*.md && list_sources '\.md' .github clusters cmd lib man tests; } 2>/dev/null | sed 's|^\./||' | check_links
   check_mentions
   check_paths
 } | conclude

@@ -9,13 +9,16 @@
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
+# Unless it is given a plugin, nm loads those of all installed compilers, which takes nine tenths of its time.
+list_symbols() { nm --plugin /dev/null -g --defined-only "$@" 2>/dev/null || true; }
+
 check_prefixes() {
   for archive in "$build"/libraft_*.a; do
     module=${archive##*/libraft_}
     module=${module%.a}
     folder=$(echo lib/*/"$module")
     stems=$(find "$folder" -name '*.[ch]' -printf '%f\n')
-    nm -g --defined-only "$archive" 2>/dev/null | awk -v module="$module" -v folder="$folder" -v stems="$stems" '
+    list_symbols "$archive" | awk -v module="$module" -v folder="$folder" -v stems="$stems" '
       # A word is accepted if a file of the folder starts with it: child_ready in children.c.
       function is_known(word, list, i, n) {
         if (module == "raft" || word == module) return 1
@@ -41,7 +44,7 @@ check_program() {
   for part in "$@"; do
     files+=("$build/lib${part}_parts.a")
   done
-  { nm -A -g --defined-only "${files[@]}" 2>/dev/null || true; } | awk -v program="$1" '
+  list_symbols -A "${files[@]}" | awk -v program="$1" '
     NF == 3 && $2 !~ /[VWu]/ && $3 !~ /^__/ {
       sub(/:[0-9a-f]*$/, "", $1)
       sub(/.*\//, "", $1)

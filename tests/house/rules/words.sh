@@ -5,24 +5,33 @@
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
+unsafe='strcpy|strcat|stpcpy|sprintf|vsprintf|gets|atoi|atol|atoll|atof|strtok|rand|srand|random|srandom|drand48|alloca|popen'
+for_tests='system|setjmp|longjmp'
+clocks='time|sleep|usleep|nanosleep|clock_nanosleep'
+forks='fork|vfork|execl|execlp|execle|execv|execvp|execve|execvpe|fexecve'
+
 {
-  list_sources '\.[ch]' lib cmd clusters tests | xargs -r awk '
-    /(^|[^A-Za-z])(TO[D]O|FIX[M]E|XX[X])([^A-Za-z]|$)/ { print FILENAME ":" FNR ": unfinished work is an issue, not a comment" }
+  # grep selects the candidates, because it is much faster than awk.
+  list_sources '\.[ch]' lib cmd clusters tests |
+    xargs -r grep -aHnE "TO[D]O|FIX[M]E|XX[X]|__FILE__|($unsafe|$for_tests|$clocks|$forks|sizeof)\(" |
+    awk -F : -v unsafe="$unsafe" -v for_tests="$for_tests" -v clocks="$clocks" -v forks="$forks" '
+    { file = $1; place = $1 ":" $2 ": "; $0 = substr($0, length(place)) }
+    /(^|[^A-Za-z])(TO[D]O|FIX[M]E|XX[X])([^A-Za-z]|$)/ { print place "unfinished work is an issue, not a comment" }
     {
       gsub(/\\"/, "")
       gsub(/"[^"]*"/, "\"\"")
       gsub(/\/\*.*\*\//, "")
       if ($0 ~ /^ *(\*|\/\*|\/\/)/) next
-      banned = "strcpy|strcat|stpcpy|sprintf|vsprintf|gets|atoi|atol|atoll|atof|strtok|rand|srand|random|srandom|drand48|alloca|popen" (FILENAME ~ /^tests/ ? "" : "|system|setjmp|longjmp") (FILENAME ~ /^tests\/programs\/clock/ ? "" : "|time|sleep|usleep|nanosleep|clock_nanosleep")
+      banned = unsafe (file ~ /^tests/ ? "" : "|" for_tests) (file ~ /^tests\/programs\/clock/ ? "" : "|" clocks)
       if (match($0, "(^|[^A-Za-z0-9_>.])(" banned ")\\("))
-        print FILENAME ":" FNR ": banned function" ": " substr($0, RSTART, RLENGTH - 1)
+        print place "banned function" ": " substr($0, RSTART, RLENGTH - 1)
       if (/sizeof\((\*|[a-z_]+(->|\.|\[|\)))/ && !/sizeof\(([a-z0-9_]+_t|raft_shm_word|raft_id|type|condition|char|int|bool|double)\)/)
-        print FILENAME ":" FNR ": sizeof of a value is written without parentheses"
-      if (FILENAME ~ /^tests/ && /__FILE__/)
-        print FILENAME ":" FNR ": __FILE__ may name another checkout: use checkout.h"
-      if (FILENAME !~ /^lib\/(launcher\/supervisor\/spawn|programs\/process\/(keeper|foreground|guard|sentinel)|programs\/relay\/door)\.c$|^tests\// &&
-          $0 ~ /(^|[^A-Za-z0-9_>.])(fork|vfork|execl|execlp|execle|execv|execvp|execve|execvpe|fexecve)\(/)
-        print FILENAME ":" FNR ": processes are forked in spawn.c, keeper.c, foreground.c, guard.c, sentinel.c and door.c only"
+        print place "sizeof of a value is written without parentheses"
+      if (file ~ /^tests/ && /__FILE__/)
+        print place "__FILE__ may name another checkout: use checkout.h"
+      if (file !~ /^lib\/(launcher\/supervisor\/spawn|programs\/process\/(keeper|foreground|guard|sentinel)|programs\/relay\/door)\.c$|^tests\// &&
+          $0 ~ "(^|[^A-Za-z0-9_>.])(" forks ")\\(")
+        print place "processes are forked in spawn.c, keeper.c, foreground.c, guard.c, sentinel.c and door.c only"
     }'
   list_sources '\.(bats|bash|sh)' bin tests/cli tests/bench tests/soak clusters/testing .ci | xargs -r awk '
     /(^|[^A-Za-z])(TO[D]O|FIX[M]E|XX[X])([^A-Za-z]|$)/ { print FILENAME ":" FNR ": unfinished work is an issue, not a comment" }
