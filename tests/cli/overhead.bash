@@ -14,6 +14,9 @@ if [[ $0 == */bats-exec-test ]] && ((BATS_TRACE_LEVEL == 0)) && ! declare -F ori
   }
 fi
 
+# For --timing, bats would start date(1) twice in each test.
+get_mills_since_epoch() { echo $((${EPOCHREALTIME/[^0-9]/} / 1000)); }
+
 show_failed_function() {
   [[ ${FUNCNAME[1]} =~ ^(test_|bats_|setup$) || ${BASH_SOURCE[1]} == */@(asserts|test_functions).bash ]] ||
     echo "(in ${FUNCNAME[1]}, line $1 of ${BASH_SOURCE[1]/#"$BATS_TEST_SOURCE"/$BATS_TEST_FILENAME})" >> "$BATS_OUT"

@@ -36,13 +36,13 @@ choose() {
   # The sanitizers would see no further code in the other suites: explore runs only the core, recording plays every story,
   # and runtimes repeats two programs of unit.
   sanitized)
-    labels+=(unit conformance regression power recording)
+    labels+=(unit conformance regression recording) # With the sanitizers, unit includes power.
     excluded=repetitive
     ;;
   all) choose quick && choose rest ;;
   -*) refuse "the option $1 must come before the parts" ;;
   skipped) choose_skipped ;;
-  unit | conformance | story | regression | explore | power | recording | runtimes | repetitive) labels+=("$part") ;;
+  unit | conformance | story | regression | explore | power | recording | long-recording | runtimes | repetitive) labels+=("$part") ;;
   house | fuzz) checks+=("$part") ;;
   cli) choose_files "$root"/tests/cli/{cmd,launcher,library,programs,simulator}/*.bats ;;
   tui | cli/tui | cli/cmd | cli/launcher | cli/library | cli/programs | cli/simulator)

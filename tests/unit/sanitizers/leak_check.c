@@ -82,7 +82,7 @@ static void check_and_exit(int status, void *)
 }
 
 /* Handlers run in reverse order, so this one follows all that the program registers. */
-__attribute__((constructor)) static void check_at_exit(void)
+[[gnu::constructor]] static void check_at_exit(void)
 {
     if (on_exit(check_and_exit, nullptr) != 0) {
         abort();

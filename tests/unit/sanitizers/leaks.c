@@ -14,7 +14,7 @@
 enum { SLOTS = 1 << 20, EXIT_CODE = 7 };
 
 /* The plain build has no such function. */
-__attribute__((weak)) void set_report_path(const char *) __asm__("__sanitizer_set_report_path");
+[[gnu::weak]] void set_report_path(const char *) __asm__("__sanitizer_set_report_path");
 
 static void *volatile slots[SLOTS];
 static size_t block_bytes;
