@@ -5,6 +5,7 @@
 #include "view/usage.h"
 
 #include <inttypes.h>
+#include <signal.h>
 #include <sys/param.h>
 
 #include "base/text.h"
@@ -14,6 +15,11 @@ struct child_search {
     pid_t parent;
     pid_t *child;          /* 0 = none found yet */
     uint64_t *start_ticks; /* of that process */
+};
+
+struct hosts {
+    pid_t adapter;
+    pid_t keeper; /* of the server */
 };
 
 struct sum {
@@ -80,6 +86,25 @@ bool raft_usage_has_sleeper(pid_t adapter)
         raft_process_visit_below(keeper, note_sleeper, &(bool *){&is_found});
     }
     return is_found;
+}
+
+static void continue_process(pid_t pid, const void *)
+{
+    (void)kill(pid, SIGCONT); /* It may have ended. */
+}
+
+static void continue_probe(pid_t pid, const void *context)
+{
+    const struct hosts *hosts = context;
+    if (pid != hosts->keeper && raft_process_parent(pid) == hosts->adapter) {
+        raft_process_visit_below(pid, continue_process, nullptr);
+    }
+}
+
+void raft_usage_continue_probes(pid_t adapter)
+{
+    raft_process_visit_below(adapter, continue_probe,
+                             &(struct hosts){adapter, find_oldest_child(adapter)});
 }
 
 static void add_process(pid_t pid, const void *context)

@@ -26,4 +26,7 @@ pid_t raft_usage_find_program(const struct raft_view *view, const struct raft_vi
 /* Returns whether a process of the program below this adapter is in an interruptible sleep. */
 bool raft_usage_has_sleeper(pid_t adapter);
 
+/* Sends SIGCONT to the commands that the adapter has started beside its program. */
+void raft_usage_continue_probes(pid_t adapter);
+
 #endif
