@@ -10,6 +10,7 @@
 /* The start of a run is not an outage, so a failover at that time has none. */
 static bool is_early_loss(const struct raft_incident *first)
 {
+    ASSERT(first->outage != nullptr || first->failover != nullptr);
     if (first->outage != nullptr || first->failover->duration_us == 0) {
         return false;
     }
