@@ -65,7 +65,8 @@ static bool removes_member(const struct call *call)
            (strcmp(call->argv[0], "remove") == 0 || strcmp(call->argv[0], "replace") == 0);
 }
 
-/* Returns whether the command is a fault or an operation that may cost acknowledged writes. */
+/* Returns whether the command is a fault or an operation that may cost acknowledged writes.
+ * `up` stands for the `down` before it, which also ends every test. */
 static bool endangers_writes(const struct call *call)
 {
     const struct command *command = call->command;
@@ -74,7 +75,8 @@ static bool endangers_writes(const struct call *call)
     }
 
     return command == &command_kill || command == &command_stop || command == &command_restart ||
-           command == &command_pause || (command == &command_member && changes_cluster(call));
+           command == &command_pause || command == &command_up ||
+           (command == &command_member && changes_cluster(call));
 }
 
 int command_line_run(struct call *call, int argc, char **argv)
@@ -123,8 +125,9 @@ int command_line_run(struct call *call, int argc, char **argv)
     if (endangers_writes(call) && test_forget(TEST_STEP_WRITERS_ENDED)) {
         test_close(
             nullptr, RAFT_LEDGER_NOTE,
-            "raftctl: note: chaos --faults none reached its time limit before \"%s\", so it "
-            "has not checked its writes from there on; to cover the whole test, use --for 1h",
+            "raftctl: note: chaos --faults none ended before \"%s\", so it has not checked that "
+            "its writes survive from there on; to cover the whole test, use --for 1h, do not "
+            "signal it, and replace down and up with stop all and start all",
             judging_describe(argc, argv).text);
     }
 

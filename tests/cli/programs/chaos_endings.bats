@@ -96,7 +96,19 @@ results() { grep -E '^(not )?ok' <<< "$output" | paste -sd,; }
 @test "a test passes with a note if a fault follows the time limit of chaos" {
   local script='raftctl chaos --faults none --clients 1 --for 0.1 && raftctl heal && raftctl restart n1'
   run -0 as_user "$RAFTCTL_BIN" test 1 -- sh -c "$script"
-  assert_output --partial 'time limit before "raftctl restart n1"'
+  assert_output --partial 'ended before "raftctl restart n1"'
+}
+
+@test "a test passes with a note if it goes on after down or a signal has ended chaos, but not after a restore" {
+  local script='
+    start() { raftctl chaos --faults none --clients 1 --for 1h & raftctl wait commit+50; }
+    start; raftctl down; raftctl up -d
+    raftctl backup saved
+    start; raftctl restore saved --yes; raftctl wait commit+50; raftctl pause n1; raftctl resume n1
+    kill $!; wait $!; raftctl restart n1'
+  run -0 as_user "$RAFTCTL_BIN" test 1 --timing fast -- sh -ec "$script"
+  assert_output --partial 'the cluster is going down'
+  assert_equal "$(grep -o 'ended before "[^"]*' <<< "$output" | cut -d' ' -f4 | paste -sd,)" up,restart
 }
 
 @test "chaos without faults counts those of the user, and leaves them in place" {

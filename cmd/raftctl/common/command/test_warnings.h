@@ -21,8 +21,8 @@
 /* With this and a file's name after the path of the warnings, a failed test keeps that file. */
 #define TEST_EVIDENCE_SUFFIX ".evidence."
 
-/* The step (see test_repeats()) of a passive `chaos` whose writers have reached their time limit.
- */
+/* The step (see test_repeats()) of a passive `chaos` whose writers have ended before the test, for
+ * whatever reason. */
 #define TEST_STEP_WRITERS_ENDED "writers-ended"
 
 /* Returns whether this command is part of a test. */

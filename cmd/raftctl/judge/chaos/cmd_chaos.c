@@ -417,6 +417,7 @@ struct chaos_parts {
     bool had_responses;
     bool had_writes; /* that were acknowledged */
     bool awaits_restore;
+    bool checks_user_faults;
 };
 
 /* A shell starts a background job before its next command, however late the job then runs. Returns
@@ -502,7 +503,9 @@ static int run_part(struct call *call, struct chaos_parts *parts)
     }
 
     /* The test may rely on these writers for a later fault, whose command then adds a note. */
-    if (chaos_goes_on(&chaos, code) && chaos_checks_user_faults(&chaos)) {
+    parts->checks_user_faults = chaos_checks_user_faults(&chaos);
+    bool ends_before_test = !chaos_awaits_restore(&chaos) && chaos.request != READ_REQUEST_TEST_END;
+    if (parts->checks_user_faults && ends_before_test) {
         (void)test_repeats(TEST_STEP_WRITERS_ENDED); /* It only takes a note. */
     }
     code = chaos_finish(&chaos, code);
@@ -553,5 +556,9 @@ static int run_chaos(struct call *call)
         code = run_part(call, &parts);
     }
 
+    /* The cluster is down after the restore, so no new writers have started. */
+    if (parts.awaits_restore && parts.checks_user_faults) {
+        (void)test_repeats(TEST_STEP_WRITERS_ENDED); /* It only takes a note. */
+    }
     return code;
 }

@@ -65,6 +65,10 @@ static void warn_of_short_run(const struct chaos *chaos)
         if (all + chaos->stops == 0) {
             printf("  but no fault was tried: with --faults none, only your own faults count\n");
         }
+        if (chaos->request == READ_REQUEST_DOWN && chaos_checks_user_faults(chaos)) {
+            printf("  but the cluster is going down, and whether the writes survive that is not "
+                   "checked\n");
+        }
         return;
     }
 
