@@ -155,10 +155,13 @@ END
 
 @test "what cannot work with needs is refused with its reason" {
   up_lease
-  for line in 'member add' freeze 'chaos --situations' "sim -f $testing/lease.yaml" '-c default.etcd down'; do
+  for line in 'member add' freeze 'chaos --situations' "sim -f $testing/lease.yaml" 'sim --from default' \
+    '-c default.etcd down'; do
     # shellcheck disable=SC2086
     run -5 raftctl $line
   done
+  run -2 raftctl backup saved
+  assert_output --partial "cannot restore"
   run -2 raftctl wait quorum
   assert_output --partial "do not vote"
   raftctl allow warning

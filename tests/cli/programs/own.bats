@@ -147,10 +147,12 @@ elif body["type"] in ("read", "write"):
 
 @test "own nodes: commands that need nodes of raftctl are refused" {
   raftctl up 1 -d -- python3 "$root/clusters/own/raft.py"
-  for command in "del a" "poke n1 term=9" "campaign n1" transfer "snapshot n1" "member add" "sim --from default"; do
+  for command in "del a" "poke n1 term=9" "campaign n1" transfer "snapshot n1" "member add"; do
     run -2 raftctl $command
     assert_output --partial "runs stdio nodes, but this command requires built-in nodes"
   done
+  run -2 raftctl sim --from default
+  assert_output --partial "raftctl -c default sim"
   for verb in campaign transfer snapshot change poke; do # The node itself refuses them too.
     run -0 python3 -c 'import socket, sys
 node = socket.socket(socket.AF_UNIX)

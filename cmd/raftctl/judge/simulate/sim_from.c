@@ -12,7 +12,9 @@
 
 #include "base/assert.h"
 #include "faults/line.h"
+#include "project/needs.h"
 #include "simulate/sim_stories.h"
+#include "spec/stored.h"
 #include "state/log_fetch.h"
 
 enum { ENTRIES_MAX = 100000, ENTRIES_AFTER_COMMON_MAX = 10000 };
@@ -42,6 +44,21 @@ static void write_timeouts(const struct raft_view *view, FILE *out);
 static void write_starts(const struct raft_view *view, FILE *out);
 static void write_faults(const struct raft_view *view, FILE *out);
 
+/* The caller reports a cluster that is missing, damaged or remote. */
+static void refuse_programs(const struct call *call)
+{
+    static struct raft_spec spec; /* large */
+    if (!raft_stored_peek(&call->paths, &spec) || !raft_kinds[raft_spec_kind(&spec)].runs_program) {
+        return;
+    }
+
+    needs_refuse_application(call, &spec, "a simulation runs only one cluster");
+    fatal(call, EXIT_USAGE,
+          "cluster %s runs %s, but --from copies only the state of built-in nodes; to simulate "
+          "its program from the start, run: raftctl -c %s sim",
+          call->paths.name, raft_kinds[raft_spec_kind(&spec)].plural, call->paths.name);
+}
+
 char *sim_from(struct call *call, const char *cluster)
 {
     struct node_logs logs = {.common = 0};
@@ -52,7 +69,7 @@ char *sim_from(struct call *call, const char *cluster)
         fatal(call, EXIT_USAGE, "%s", message);
     }
 
-    call_refuse_embedded(call);
+    refuse_programs(call);
     must(call_open(call, false));
     must(call_own_nodes(call));
     check_cluster(call);

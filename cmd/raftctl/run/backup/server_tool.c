@@ -18,6 +18,7 @@
 #include "member/server_steps.h"
 #include "notes/program.h"
 #include "process/process.h"
+#include "project/needs.h"
 #include "project/recipes.h"
 #include "spec/command.h"
 #include "spec/spec_file.h"
@@ -52,6 +53,17 @@ static void inherit_step_env(struct raft_recipe *recipe)
     }
 }
 
+/* The advice to add a step would lead to a backup that cannot be restored. */
+static void refuse_application(const struct call *call, const struct raft_spec *spec)
+{
+    if (raft_spec_kind(spec) == RAFT_KIND_APPLICATION || needs_find_application(call) != nullptr) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s has no backup, because raftctl cannot restore an application or the "
+              "clusters that it needs (see raftctl help applications)",
+              call->paths.name);
+    }
+}
+
 const struct raft_recipe *server_require_step(const struct call *call, const struct raft_spec *spec,
                                               const char *name)
 {
@@ -62,6 +74,7 @@ const struct raft_recipe *server_require_step(const struct call *call, const str
     const struct raft_recipe_tool *tool =
         strcmp(name, "backup") == 0 ? &recipe.backup : &recipe.restore;
     if (tool->step.source == RAFT_RECIPE_NONE) {
+        refuse_application(call, spec);
         server_steps_refuse_missing(call, name);
     }
 
