@@ -34,7 +34,7 @@ enum raft_error open_disk_tracer(const struct node_options *options, struct part
     }
 
     *tracer = raft_disk_tracer_open(options->data, raft_spec_has_servers(&parts->spec), parts->shm,
-                                    parts->self->slot);
+                                    parts->self->slot, options->incarnation);
     return *tracer != nullptr ? RAFT_OK
                               : raft_text_fail(parts->message, sizeof parts->message, RAFT_BUSY,
                                                "--disk-faults cannot use %s" RAFT_DISK_UNDO ": %s",

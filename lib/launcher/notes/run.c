@@ -22,8 +22,6 @@ static const struct raft_note_key passed_keys[] = {
 /* Beside these, "began" maps faults such as "f3" to their indexes. */
 static const struct raft_note_key idle_keys[] = {
     {RAFT_NOTE_KEY(raft_note_idle, disk, "disk")},
-    {RAFT_NOTE_KEY(raft_note_idle, disk_began, "disk_began")},
-    {RAFT_NOTE_KEY(raft_note_idle, disk_ended, "disk_ended")},
     {RAFT_NOTE_KEY(raft_note_idle, disk_seq, "disk_seq")},
     {RAFT_NOTE_KEY(raft_note_idle, partition, "partition")},
     {.name = nullptr}};

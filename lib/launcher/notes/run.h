@@ -40,8 +40,6 @@ struct raft_note_idle {
     uint32_t starts_count;
     /* The newest idle faults that have ended; an id of 0 = none. */
     uint64_t disk;
-    raft_time disk_began;
-    raft_time disk_ended;
     uint64_t disk_seq;
     uint64_t partition;
 };

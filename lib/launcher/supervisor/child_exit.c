@@ -2,11 +2,13 @@
 /* Describes the exit of a node's process, and tells a slow end after a signal from a crash. */
 #include <signal.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
-#include "faults/disks.h"
+#include "shm/disk_calls.h"
 #include "supervisor/children.h"
 #include "supervisor/clean_end.h"
+#include "supervisor/requests.h"
 
 /* A program that has got an I/O error may take this long to shut down. */
 enum { DISK_EXIT_MS = 5000 };
@@ -99,30 +101,36 @@ void raft_child_check_late_end(struct raft_child *child)
     child->survived_signal = 0;
 }
 
-/* A fault counts until the supervisor removes it, even if its time is over. */
-static bool has_failing_disk(const struct raft_supervisor *supervisor,
-                             const struct raft_child *child)
+/* Returns when the disk last failed for the node's present process; 0 = it never has. A fault that
+ * has returned an error counts until the supervisor removes it, even if its time is over. */
+static uint64_t find_disk_failure_ms(const struct raft_supervisor *supervisor,
+                                     const struct raft_child *child)
 {
-    struct raft_disk_fault disk;
-    return raft_faults_disk(&supervisor->faults, 0, child->slot, &disk) &&
-           (disk.fails || disk.is_full);
+    const struct raft_shm_disk_error error =
+        raft_shm_disk_calls_read(supervisor->shm, child->slot).error;
+    if (error.fault == 0 || error.incarnation != child->incarnation) {
+        return 0;
+    }
+
+    if (raft_fault_is_listed(&supervisor->faults, error.fault)) {
+        return raft_clock_ms();
+    }
+    return MAX(error.ms, child->disk_failed_ms);
 }
 
 void raft_children_note_disks(struct raft_supervisor *supervisor)
 {
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
-        if (has_failing_disk(supervisor, &supervisor->children[i])) {
-            supervisor->children[i].disk_failed_ms = raft_clock_ms();
-        }
+        struct raft_child *child = &supervisor->children[i];
+        child->disk_failed_ms = find_disk_failure_ms(supervisor, child);
     }
 }
 
 static bool has_disk_failed(const struct raft_supervisor *supervisor,
                             const struct raft_child *child)
 {
-    bool has_just_failed =
-        child->disk_failed_ms != 0 && raft_clock_ms() - child->disk_failed_ms < DISK_EXIT_MS;
-    return has_just_failed || has_failing_disk(supervisor, child);
+    uint64_t failed_ms = find_disk_failure_ms(supervisor, child);
+    return failed_ms != 0 && raft_clock_ms() - failed_ms < DISK_EXIT_MS;
 }
 
 bool raft_child_explains_crash(const struct raft_supervisor *supervisor,

@@ -5,10 +5,12 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "faults/kinds.h"
 #include "shm/clients.h"
 #include "supervisor/audit.h"
 #include "supervisor/missed_needs.h"
 #include "view/clients.h"
+#include "view/idle_faults.h"
 #include "view/missed.h"
 
 enum { WARNINGS_MAX = 16 }; /* that wait for a command; the events list all */
@@ -222,6 +224,22 @@ void raft_missed_warn(struct raft_supervisor *supervisor, const char *text)
     report(supervisor, (struct raft_shm_event){}, WARNINGS, text);
 }
 
+/* A correct node may be idle during a fault, so this is only a remark. */
+static void check_disks(struct raft_supervisor *supervisor, const struct raft_fault *fault)
+{
+    if (!raft_idle_faults_is_unmet(supervisor->shm, fault)) {
+        return;
+    }
+
+    const char *call =
+        raft_fault_kind_of(fault) == RAFT_FAULT_FULL ? "needed more space" : "synced a file";
+    char text[RAFT_SHM_DETAIL];
+    raft_text_format(text, sizeof text,
+                     "f%" PRIu64 " had no effect, because none of its nodes %s during that fault",
+                     fault->id, call);
+    raft_missed_note_no_effect(supervisor, fault->id, text);
+}
+
 void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct raft_fault *fault,
                                const raft_id ids[RAFT_NODES_MAX])
 {
@@ -236,6 +254,7 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
     raft_shm_clients_read(shm, &clients);
     const struct raft_fault_clients needed = raft_fault_clients_take_needed(&clients);
     raft_missed_needs_check(supervisor, fault, ids);
+    check_disks(supervisor, fault);
 
     for (uint64_t left = raft_fault_slots(fault) & clients.slots; left != 0; left &= left - 1) {
         uint32_t slot = (uint32_t)__builtin_ctzll(left);

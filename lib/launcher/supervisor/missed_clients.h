@@ -4,8 +4,8 @@
  * anything. The supervisor checks each fault when it ends, because only the supervisor sees all the
  * ways in which that happens.
  *
- * It also detects faults and breakpoints that miss a node's traffic or timers (view/missed.h),
- * which the node may find out at any time.
+ * It also detects disk faults that have met no call, and faults and breakpoints that miss a node's
+ * traffic or timers (view/missed.h), which the node may find out at any time.
  *
  * A miss becomes an event and a warning. No command is running when a fault expires, so warnings
  * wait for the next response to partition, link, heal, break or down, or for the end of a test.

@@ -6,6 +6,8 @@
 
 #include "faults/kinds.h"
 #include "notes/run.h"
+#include "shm/clients.h"
+#include "shm/disk_calls.h"
 
 static int64_t find_last_index(const struct raft_shm *shm)
 {
@@ -33,6 +35,21 @@ static int64_t find_first_index(const struct raft_note_idle *note, const struct 
 static bool is_disk_fault(const struct raft_fault *fault)
 {
     return raft_fault_scope_stored(fault->kind) == RAFT_FAULT_OF_DISKS;
+}
+
+bool raft_idle_faults_is_unmet(const struct raft_shm *shm, const struct raft_fault *fault)
+{
+    if (!is_disk_fault(fault)) {
+        return false;
+    }
+
+    /* The calls of a needed node are in the table of its own cluster. */
+    struct raft_fault_clients clients;
+    raft_shm_clients_read(shm, &clients);
+    if ((raft_fault_slots(fault) & clients.slots) != 0) {
+        return false;
+    }
+    return !raft_shm_disk_calls_have_met(shm, fault->id);
 }
 
 static bool is_brief_partition(const struct raft_shm *shm, const struct raft_fault *fault)
@@ -82,10 +99,8 @@ void raft_idle_faults_end(const struct raft_shm *shm, const struct raft_fault *f
     struct raft_note_idle note = raft_note_idle_read(shm);
     bool is_idle = find_first_index(&note, fault) == find_last_index(shm);
 
-    if (is_idle && is_disk_fault(fault)) {
+    if (is_idle && raft_idle_faults_is_unmet(shm, fault)) {
         note.disk = fault->id;
-        note.disk_began = fault->made;
-        note.disk_ended = raft_shm_now(shm);
         note.disk_seq = seq;
         raft_note_idle_write(shm, &note);
     } else if (is_idle && is_brief_partition(shm, fault)) {
@@ -98,15 +113,13 @@ struct raft_idle_faults raft_idle_faults_read(const struct raft_shm *shm,
                                               const struct raft_faults *faults)
 {
     const struct raft_note_idle note = raft_note_idle_read(shm);
-    struct raft_idle_faults idle = {.ended_disk = {.id = note.disk,
-                                                   .began = note.disk_began,
-                                                   .ended = note.disk_ended,
-                                                   .seq = note.disk_seq},
+    struct raft_idle_faults idle = {.ended_disk = {.id = note.disk, .seq = note.disk_seq},
                                     .brief_partition = note.partition};
 
     for (uint64_t left = faults->used; left != 0; left &= left - 1) {
         const struct raft_fault *fault = &faults->list[__builtin_ctzll(left)];
-        if (is_disk_fault(fault) && find_first_index(&note, fault) == find_last_index(shm)) {
+        if (raft_idle_faults_is_unmet(shm, fault) &&
+            find_first_index(&note, fault) == find_last_index(shm)) {
             idle.active_disk = fault->id;
         }
     }

@@ -14,12 +14,15 @@ void raft_idle_faults_begin(const struct raft_shm *shm, const struct raft_faults
                             const struct raft_fault *fault);
 void raft_idle_faults_end(const struct raft_shm *shm, const struct raft_fault *fault, uint64_t seq);
 
-/* Each field has the id of one fault without a write; 0 = there is none. */
+/* Returns whether this is a disk fault that has met no call so far (shm/disk_calls.h). That can
+ * happen in spite of writes: a node may be slow, may not sync, or may have space left. */
+bool raft_idle_faults_is_unmet(const struct raft_shm *shm, const struct raft_fault *fault);
+
+/* Each field has the id of one fault without a write or a call; 0 = there is none. */
 struct raft_idle_faults {
     uint64_t active_disk;
     struct {
         uint64_t id;
-        raft_time began, ended;
         uint64_t seq;         /* of its end */
     } ended_disk;             /* the newest one */
     uint64_t brief_partition; /* it was also shorter than a heartbeat interval */

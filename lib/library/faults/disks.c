@@ -60,6 +60,7 @@ bool raft_faults_disk(const struct raft_faults *faults, raft_time now, uint32_t 
         /* The fault must name this disk, and must not have ended. */
         if ((fault->row[slot] >> slot & 1) != 0 && (fault->until == 0 || now < fault->until)) {
             add_effect(sum, fault);
+            sum->places |= left & -left;
         }
     }
 

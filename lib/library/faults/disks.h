@@ -16,6 +16,7 @@ struct raft_disk_fault {
     uint64_t delay_us;
     bool is_full;
     raft_time full_since; /* when the oldest such fault was made */
+    uint64_t places;      /* a bit for each fault in raft_faults.list that is part of this sum */
 };
 
 /* Adds the disks, or the clocks, of these slots, which may contain RAFT_FAULT_LATER_BIT. */

@@ -35,6 +35,7 @@ const struct raft_shm_note_place raft_shm_note_places[RAFT_SHM_NOTE_KINDS] = {
     [RAFT_SHM_NOTE_PASSED] = {AT(1, 9), LARGE, 1, ALL},
     [RAFT_SHM_NOTE_SITUATIONS] = {AT(1, 10), LARGE, 1, ALL},
     [RAFT_SHM_NOTE_OWNER] = {AT(1, 11), LARGE, 1, ALL},
+    [RAFT_SHM_NOTE_DISK_CALLS] = {AT(1, 12), SMALL, NODES, ALL},
     [RAFT_SHM_NOTE_TOPOLOGY] = {AT(1, 20), LARGE, 1, ALL},
     [RAFT_SHM_NOTE_COMMAND] = {AT(1, 32), LARGE / 2, NODES, ALL},
     [RAFT_SHM_NOTE_CHECKED] = {AT(2, 0), LARGE, NODES, STDIO | SERVERS},

@@ -48,6 +48,7 @@ enum raft_shm_note_kind {
     RAFT_SHM_NOTE_PORT_CLAIMS,  /* plain bytes of owners.h, up to the end of the file */
     RAFT_SHM_NOTE_COMMAND,      /* a node's slot; notes/program.h */
     RAFT_SHM_NOTE_DIALLED,      /* a node's slot; as CONTACTS */
+    RAFT_SHM_NOTE_DISK_CALLS,   /* a node's slot; plain bytes of disk_calls.h */
     RAFT_SHM_NOTE_KINDS
 };
 

@@ -151,6 +151,28 @@ obey() { order "$1" && result; }
   assert_equal "$(< "$STATE")" slow
 }
 
+@test "a disk fault that meets no call gets a note, and chaos does not count it" {
+  cluster_up 1 --disk-faults
+  "$RAFTCTL_BIN" chaos --faults none --clients 1 --for 1h > verdict 2>&1 3>&- &
+  raftctl wait commit+10
+  raftctl disk n1 delay=1ms
+  raftctl wait commit+30
+  run -0 raftctl heal
+  refute_output --partial 'no effect'
+
+  raftctl member add --learner
+  raftctl stop n2
+  raftctl disk n2 fail
+  run -0 raftctl heal
+  assert_output --partial 'note: f2 had no effect'
+
+  raftctl disk n2 hold
+  kill $! && wait $!
+  run -0 cat verdict
+  assert_line --partial 'not counted: 2 faults'
+  assert_line --regexp 'faults tried: .*1 delay'
+}
+
 @test "a held sync covers only what was written before it began" {
   up_obedient 'program_real_time: true'
   raftctl disk n1 hold

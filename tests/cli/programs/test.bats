@@ -141,12 +141,18 @@ raftctl wait down $node
 END
   refute_output --partial crashed
 
-  printf '%s\n' "run: sh -c 'echo leader; trap \"exit 1\" USR1; while sleep 0.05; do :; done' {port}" \
-    "probe: {file: log, role: '^(leader)'}" > fragile.yaml
-  end='kill -$0 $(raftctl status n1 -o program_pid) && raftctl wait down n1'
-  run -0 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "raftctl disk n1 fail && raftctl heal && $end" USR1
-  run -20 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "raftctl disk n1 fail && $end" KILL
-  run -20 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "$end" USR1
+  cat > fragile.yaml << 'END'
+run: sh -c 'trap "exit 1" USR1; trap "touch f; sync f || echo follower" USR2; echo leader; while sleep 0.05; do :; done' {port}
+probe: {file: log, role: '^(leader|follower)'}
+END
+  send='kill -$0 $(raftctl status n1 -o program_pid)'
+  end="$send && raftctl wait down n1"
+  error="raftctl disk n1 fail && ${send/\$0/USR2} && raftctl wait no-leader"
+  run -0 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "$error && raftctl heal && $end" USR1
+  run -20 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "$error && $end" KILL
+
+  # The fault explains nothing unless it has made a call fail.
+  run -20 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "raftctl disk n1 fail && $end" USR1
 }
 
 @test "a warning appears once in the output of test, and its advice fits" {

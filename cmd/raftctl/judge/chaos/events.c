@@ -17,6 +17,7 @@
 #include "raft/effect.h"
 #include "state/metering.h"
 #include "state/run.h"
+#include "view/idle_faults.h"
 
 struct raft_archive *chaos_record_open(const struct chaos *chaos, uint64_t seq)
 {
@@ -127,43 +128,58 @@ void chaos_record_overlap(struct chaos *chaos)
     metering_finish(&metering);
 }
 
+/* No event tells yet that an active disk fault has had no effect. */
+static bool is_active_and_unmet(const struct call *call, uint64_t id)
+{
+    const struct raft_faults *faults = &call->view->faults;
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        if (faults->list[i].id == id) {
+            return raft_idle_faults_is_unmet(call->shm, &faults->list[i]);
+        }
+    }
+    return false;
+}
+
 void chaos_record_omit_idle_faults(struct chaos *chaos)
 {
-    if (chaos_has_votes(chaos)) {
-        return;
-    }
-
-    /* The event NO_EFFECT follows that of the fault's end. */
-    struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
-    struct raft_archive_item item;
     uint64_t first_write_ns = find_first_write_ns(chaos);
-    uint64_t early_id = 0; /* The faults up to this one were never counted. */
-    uint64_t *made = nullptr;
-    uint64_t idle = 0;
+    struct raft_archive *record =
+        chaos_record_open(chaos, first_write_ns != 0 ? 0 : chaos->run_seq);
+    struct raft_archive_item item;
+    uint64_t first_id = UINT64_MAX; /* The faults before this one were never counted. */
+    uint64_t id = 0;                /* of the last event of a fault */
+    uint64_t *made = nullptr;       /* the count of that fault */
     while (raft_archive_next(record, &item)) {
         const struct raft_shm_event *event = &item.event;
-        if (item.kind != RAFT_ARCHIVE_EVENT) {
+        if (item.kind != RAFT_ARCHIVE_EVENT || item.real < first_write_ns) {
             continue;
         }
 
-        if (event->type == RAFT_SHM_EVENT_FAULT && item.real < first_write_ns) {
-            early_id = MAX(early_id, event->fault.id);
-        } else if (event->type == RAFT_SHM_EVENT_FAULT) {
-            uint64_t *count = &chaos->made[raft_fault_kind_stored(event->data.kind)];
-            made = event->fault.id > early_id ? count : nullptr;
-        } else if (event->data.change == RAFT_SHM_CHANGE_NO_EFFECT && made != nullptr &&
-                   *made > 0) {
+        bool is_idle = false;
+        if (event->type == RAFT_SHM_EVENT_FAULT) {
+            id = event->fault.id;
+            made = &chaos->made[raft_fault_kind_stored(event->data.kind)];
+            if (event->fault.is_made) {
+                first_id = MIN(first_id, id);
+                is_idle = is_active_and_unmet(chaos->call, id);
+            }
+        } else if (event->data.change == RAFT_SHM_CHANGE_NO_EFFECT) {
+            /* This event follows that of the fault's end. */
+            is_idle = event->no_effect.fault == id && !is_active_and_unmet(chaos->call, id);
+        }
+
+        if (is_idle && id >= first_id && made != nullptr && *made > 0) {
             (*made)--;
-            idle++;
+            chaos->idle++;
         }
     }
     raft_archive_close(&record);
 
-    chaos->drawn -= MIN(idle, chaos->drawn);
-    if (idle > 0) {
-        say(chaos->call,
-            "not counted: %" PRIu64 " fault%s on links that the application did not use", idle,
-            raft_plural(idle));
+    chaos->drawn -= MIN(chaos->idle, chaos->drawn);
+    chaos->planned = MIN(chaos->planned, chaos_count_faults(chaos) - chaos->drawn);
+    if (chaos->idle > 0) {
+        say(chaos->call, "not counted: %" PRIu64 " fault%s that had no effect", chaos->idle,
+            raft_plural(chaos->idle));
     }
 }
 

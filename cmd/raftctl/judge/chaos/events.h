@@ -25,7 +25,7 @@ struct coverage chaos_record_coverage(const struct chaos *chaos);
 /* Sets chaos->overlap, if the cluster is an application. */
 void chaos_record_overlap(struct chaos *chaos);
 
-/* Takes the faults that met no traffic out of the counts. Call it once, at the end. */
+/* Takes the faults that met no traffic or disk call out of the counts. Call it once, at the end. */
 void chaos_record_omit_idle_faults(struct chaos *chaos);
 
 /* Returns whether this is a passive run with clients, whose first write was acknowledged only after

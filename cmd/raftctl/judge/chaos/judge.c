@@ -88,6 +88,11 @@ static enum raft_ledger_mark judge_faults(const struct chaos *chaos)
         return RAFT_LEDGER_PASSED;
     }
 
+    /* A correct node may be idle during each fault of a short run. */
+    if (chaos->idle > 0) {
+        return RAFT_LEDGER_NOTE;
+    }
+
     bool is_due = chaos->ends_early && !chaos_is_passive(chaos) && !chaos_awaits_restore(chaos);
     return is_due ? RAFT_LEDGER_UNKNOWN : RAFT_LEDGER_NOTE;
 }

@@ -97,6 +97,7 @@ struct chaos {
     bool had_responses;              /* enough of them, before a restore */
     uint64_t planned;                /* those of them that the situations have made */
     uint64_t drawn;                  /* those of them that were drawn at random */
+    uint64_t idle;                   /* faults without effect, which the counts omit at the end */
     uint64_t broken_ms;              /* when a check failed */
     uint64_t counted_ms;             /* when nodes[].sent was noted */
     uint64_t judged_ms;              /* when the answers were last judged */

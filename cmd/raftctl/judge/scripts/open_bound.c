@@ -183,20 +183,7 @@ static uint64_t find_idle_fault(const struct open_bound *bound)
         return idle->active_disk;
     }
 
-    if (idle->ended_disk.seq <= bound->condition->figures_after) {
-        return 0;
-    }
-
-    /* A write that a full disk refuses leaves no entry, but it causes an outage. */
-    const struct raft_outage_list list = list_outages(bound);
-    for (size_t i = 0; i < list.count; i++) {
-        const struct raft_outage *outage = raft_outage_at(&list, i);
-        if (outage->begin.cluster_us < idle->ended_disk.ended &&
-            outage->end.cluster_us > idle->ended_disk.began) {
-            return 0;
-        }
-    }
-    return idle->ended_disk.id;
+    return idle->ended_disk.seq > bound->condition->figures_after ? idle->ended_disk.id : 0;
 }
 
 void open_bound_begin(struct open_bound *bound)
