@@ -176,6 +176,13 @@ static bool report_if_term_forgotten(struct raft_facts *facts, raft_term term, c
     return true;
 }
 
+/* Some programs count the end of their log one lower, unless the protocol is known. */
+bool raft_rules_ends_before(const struct raft_program_rules *rules, raft_index end,
+                            raft_index index)
+{
+    return rules->is_exact ? end < index : end + 1 < index;
+}
+
 /* Returns whether a candidate of `term`, whose log ends with `last`, certainly lacks an entry that
  * the program must still have (rules->had). `missing` is the mask of the unknown fields of its
  * request. The program need not have the entry any more if a leader of a term in between may have
@@ -187,9 +194,9 @@ static bool lacks_certain_entry(const struct raft_program_rules *rules, raft_ter
     bool has_terms = had->last.term != 0 && raft_facts_has_last(missing);
     bool still_has_entry = had->term < term && rules->appends_term <= had->term &&
                            (had->process == rules->process || term == had->term + 1);
-    /* An index may be off by one: some programs count the end of the log differently. */
-    bool is_older = has_terms && last.term != had->last.term ? last.term < had->last.term
-                                                             : last.index + 1 < had->last.index;
+    bool is_older = has_terms && last.term != had->last.term
+                        ? last.term < had->last.term
+                        : raft_rules_ends_before(rules, last.index, had->last.index);
     return still_has_entry && !raft_facts_lacks(missing, RAFT_PROGRAM_LAST_LOG_INDEX) && is_older;
 }
 

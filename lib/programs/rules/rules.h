@@ -123,6 +123,10 @@ void raft_rules_recall_campaign(struct raft_facts *facts, raft_term term);
 /* A new process begins. facts->promised is still that of the former one. */
 void raft_rules_restart(struct raft_facts *facts);
 
+/* Returns whether a log whose end a candidate gives as `end` certainly lacks this index. */
+bool raft_rules_ends_before(const struct raft_program_rules *rules, raft_index end,
+                            raft_index index);
+
 /* Call these for each message of Raft before the facts change. request: of a reply, or nullptr. */
 void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message *message,
                      const struct raft_program_request *request);

@@ -58,7 +58,7 @@ static bool lacks_entry(const struct raft_facts *facts, raft_term term, struct r
     if (last.term != kept->last.term) {
         return last.term < kept->last.term;
     }
-    return last.index + 1 < kept->last.index; /* A program may count the end one lower. */
+    return raft_rules_ends_before(&facts->rules, last.index, kept->last.index);
 }
 
 void raft_rules_judge_own_end(struct raft_facts *facts, const struct raft_program_message *message)
