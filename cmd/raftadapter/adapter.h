@@ -103,6 +103,9 @@ void adapter_compare_leaders(struct raft_adapter *common, int64_t id);
 /* Keeps the message with an entry for the commands that compare logs. */
 void adapter_note_entry(struct raft_adapter *common, uint64_t hash,
                         const struct raft_note_evidence *evidence);
+/* Compares the node's commits with the mark that the supervisor has left (supervisor/past.h). Call
+ * it while the node is created, because the marks are cleared after that. */
+void adapter_follow_past(void);
 /* Takes a message that the program has addressed to raftctl. */
 void adapter_take_applied(struct raft_adapter *common, const struct raft_program_message *message);
 

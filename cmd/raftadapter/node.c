@@ -25,7 +25,9 @@ static void read_output(struct raft_node *node);
 static struct raft_node *create(void *, const struct raft_node_options *options,
                                 const struct raft_node_ports *ports)
 {
-    return raft_adapter_open(&adapter.common, options, ports);
+    struct raft_node *node = raft_adapter_open(&adapter.common, options, ports);
+    adapter_follow_past();
+    return node;
 }
 
 struct raft_program_promise adapter_read_promise(void)

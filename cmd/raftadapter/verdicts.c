@@ -10,6 +10,7 @@
  *   - For each check: its first verdict. view/checks.c reads these.
  */
 #include <dirent.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -26,6 +27,7 @@
 #include "rules/rules.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
+#include "shm/marks.h"
 
 enum { LINE_BYTES = 300 }; /* the size of a message that a note quotes */
 
@@ -203,6 +205,41 @@ void adapter_note_entry(struct raft_adapter *, uint64_t hash,
                         const struct raft_note_evidence *evidence)
 {
     raft_note_evidence_write(adapter.shm, hash, evidence);
+}
+
+/* -- what was committed before this process ---------------------------------------------------- */
+
+static void compare_with_past(void *context, const struct raft_entry *entry, uint64_t)
+{
+    const struct raft_shm_mark *past = context;
+    if (entry->index != past->index || entry->term == past->term) {
+        return;
+    }
+
+    /* A program may leave a term at 0, and a user may have removed the entry on purpose. */
+    if (entry->term == 0 || raft_shm_is_edited(adapter.shm)) {
+        return;
+    }
+
+    char text[RAFT_SHM_DETAIL];
+    raft_text_format(text, sizeof text,
+                     "entry %" PRIu64 " of term %" PRIu64 " was committed, but after a restart n%u "
+                     "has committed one of term %" PRIu64 " in its place",
+                     past->index, past->term, adapter.common.id, entry->term);
+    adapter_tell_proof(&(struct adapter_proof){
+        .rule = RAFT_PROGRAM_RULE_COMPLETE_LEADER,
+        .term = entry->term,
+        .text = text,
+        .causes = "a node acknowledges an entry before it has written and synced it",
+        .follows_restart = true});
+}
+
+void adapter_follow_past(void)
+{
+    static struct raft_shm_mark past;
+    static struct raft_node_observer observer = {.context = &past, .applied = compare_with_past};
+    raft_shm_marks_raise(adapter.shm, adapter.slot, &past);
+    raft_node_observe(&adapter.common.base, &observer);
 }
 
 /* -- applied commands -------------------------------------------------------------------------- */

@@ -528,6 +528,7 @@ void wire_create(const struct raft_node_options *options, const struct raft_node
         read_unknown_mask(); /* of the former process */
         adapter.common.host = &host;
         (void)raft_adapter_open(&adapter.common, options, ports);
+        adapter_follow_past();
     }
 }
 

@@ -45,6 +45,11 @@ static uint64_t hash_folder(const char *folder, bool is_server, struct timespec 
     return sum;
 }
 
+uint64_t raft_disk_hash_folder(const char *folder)
+{
+    return hash_folder(folder, true, &(struct timespec){0});
+}
+
 bool raft_disk_is_edited(const char *folder, bool is_server)
 {
     char path[PATH_MAX];

@@ -11,10 +11,15 @@
 #ifndef RAFT_DISK_ENDED_H
 #define RAFT_DISK_ENDED_H
 
+#include <stdint.h>
+
 #define RAFT_DISK_ENDED ".ended"
 
 /* `file` is FOLDER.ended. */
 void raft_disk_write_end(int file, const char *folder, bool is_server);
 bool raft_disk_is_edited(const char *folder, bool is_server);
+
+/* Returns the present hash of a folder, as for a server. */
+uint64_t raft_disk_hash_folder(const char *folder);
 
 #endif

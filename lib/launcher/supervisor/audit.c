@@ -19,6 +19,7 @@
 #include "shm/run.h"
 #include "spec/recipe.h"
 #include "supervisor/children.h"
+#include "supervisor/past.h"
 #include "view/crash.h"
 
 struct raft_run_audit {
@@ -26,6 +27,7 @@ struct raft_run_audit {
     struct raft_view_checks checks; /* They get only the events. */
     uint64_t history;               /* the seq at which the terms last began anew */
     uint32_t failed; /* mask of the checks that an event has failed since the last restore */
+    struct raft_past past;
 };
 
 struct entry_key {
@@ -47,14 +49,20 @@ static struct entry_key make_key(const struct raft_supervisor *supervisor, const
     return key;
 }
 
+/* Returns false if the home belongs to no test. */
+static bool find_test_ledger(const struct raft_supervisor *supervisor, char path[PATH_MAX])
+{
+    raft_text_format(path, PATH_MAX, "%s/../" RAFT_LEDGER_WARNINGS RAFT_LEDGER_SUFFIX,
+                     supervisor->paths.datas);
+    return access(path, F_OK) == 0;
+}
+
 /* Neither of these makes a file in a home that is being deleted. A failure marks the ledger. The
  * home may be renamed, so they follow the present paths. */
 static void tell_test(const struct raft_supervisor *supervisor, const struct raft_ledger_line *line)
 {
     char path[PATH_MAX];
-    raft_text_format(path, sizeof path, "%s/../" RAFT_LEDGER_WARNINGS RAFT_LEDGER_SUFFIX,
-                     supervisor->paths.datas);
-    if (access(path, F_OK) == 0) {
+    if (find_test_ledger(supervisor, path)) {
         (void)raft_ledger_write(path, line);
     }
 }
@@ -104,6 +112,51 @@ static void create_ledger(const struct raft_supervisor *supervisor)
     (void)mknod(raft_ledger_of_run(data, present).text, S_IFREG | 0600, 0);
 }
 
+static void note_unchecked(const struct raft_supervisor *supervisor, const char *what)
+{
+    char text[RAFT_LEDGER_TEXT_BYTES];
+    raft_text_format(text, sizeof text,
+                     "raftctl: note: not checked: whether cluster %s has kept %s",
+                     supervisor->paths.name, what);
+    tell_test(supervisor, &(struct raft_ledger_line){RAFT_LEDGER_NOTE, .text = text});
+}
+
+static void begin_with_past(const struct raft_supervisor *supervisor)
+{
+    char path[PATH_MAX];
+    if (supervisor->is_successor || !find_test_ledger(supervisor, path)) {
+        return;
+    }
+
+    struct raft_ledger ledger = raft_ledger_read(path);
+    if (!raft_past_load(&supervisor->audit->past, supervisor, &ledger)) {
+        note_unchecked(supervisor, "its terms, votes and entries across down and up, because its "
+                                   "files or commands have changed, or its messages do not show "
+                                   "them");
+    }
+    raft_ledger_finish(&ledger);
+}
+
+static void end_with_past(const struct raft_supervisor *supervisor)
+{
+    char path[PATH_MAX];
+    if (!find_test_ledger(supervisor, path)) {
+        return;
+    }
+
+    raft_index unseen = raft_past_find_unseen(&supervisor->audit->past, supervisor);
+    if (unseen != 0) {
+        char what[256];
+        raft_text_format(what, sizeof what,
+                         "entry %" PRIu64 " across a restart, because the messages do not show it "
+                         "as committed both before and afterwards",
+                         unseen);
+        note_unchecked(supervisor, what);
+    }
+
+    raft_past_store(&supervisor->audit->past, supervisor, path);
+}
+
 void raft_audit_begin(struct raft_supervisor *supervisor)
 {
     struct raft_run_audit *audit = raft_calloc(1, sizeof *audit);
@@ -113,6 +166,8 @@ void raft_audit_begin(struct raft_supervisor *supervisor)
         &(struct raft_archive_source){.data = supervisor->paths.data, .shm = supervisor->shm});
 
     create_ledger(supervisor);
+    begin_with_past(supervisor);
+
     const struct entry_key key = make_key(supervisor, "checks");
     enter(supervisor, (struct raft_ledger_line){.mark = RAFT_LEDGER_OPEN, .key = key.text},
           "the checks of cluster %s have no result, because its supervisor has not finished",
@@ -130,6 +185,10 @@ static struct entry_key name_process(const struct raft_supervisor *supervisor,
 /* A run may last for months, so its own ledger gets only the exits that nobody has asked for. */
 void raft_audit_start(struct raft_supervisor *supervisor, const struct raft_child *child)
 {
+    if (supervisor->audit != nullptr) {
+        raft_past_pass_on(&supervisor->audit->past, supervisor, child->slot);
+    }
+
     char text[128];
     raft_text_format(text, sizeof text, "nobody has seen how n%u of cluster %s ended", child->id,
                      supervisor->paths.name);
@@ -415,6 +474,7 @@ void raft_audit_end(struct raft_supervisor *supervisor)
 {
     raft_audit_inspect(supervisor);
     note_limits(supervisor);
+    end_with_past(supervisor);
 
     const struct entry_key key = make_key(supervisor, "checks");
     enter(supervisor, (struct raft_ledger_line){.mark = RAFT_LEDGER_PASSED, .key = key.text},

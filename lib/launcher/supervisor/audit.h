@@ -20,7 +20,7 @@
 /* Opens the entry of the checks. Call it before any node is adopted or started. */
 void raft_audit_begin(struct raft_supervisor *supervisor);
 
-/* Opens the entry of a process that is about to start. */
+/* Opens the entry of a process that is about to start, and passes the past on to it (past.h). */
 void raft_audit_start(struct raft_supervisor *supervisor, const struct raft_child *child);
 
 /* Closes it with the event of its end, and the text of that. */

@@ -82,3 +82,14 @@ uint32_t raft_shm_marks_read(const struct raft_shm *shm, uint32_t slot,
 
     return count;
 }
+
+void raft_shm_marks_raise(const struct raft_shm *shm, uint32_t slot, struct raft_shm_mark *newest)
+{
+    struct raft_shm_mark marks[RAFT_SHM_MARKS];
+    uint32_t count = raft_shm_marks_read(shm, slot, RAFT_SHM_MARK_APPLIED, marks);
+    for (uint32_t i = 0; i < count; i++) {
+        if (marks[i].index > newest->index && marks[i].term != 0) {
+            *newest = marks[i];
+        }
+    }
+}

@@ -35,5 +35,7 @@ void raft_shm_marks_clear(struct raft_shm *shm, uint32_t slot, enum raft_shm_mar
 uint32_t raft_shm_marks_read(const struct raft_shm *shm, uint32_t slot,
                              enum raft_shm_mark_kind kind,
                              struct raft_shm_mark marks[RAFT_SHM_MARKS]);
+/* Replaces *newest with the slot's last applied entry of a known term, if its index is higher. */
+void raft_shm_marks_raise(const struct raft_shm *shm, uint32_t slot, struct raft_shm_mark *newest);
 
 #endif

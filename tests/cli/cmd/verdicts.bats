@@ -200,6 +200,21 @@ END
   assert_line --regexp 'warning: .*client app'
 }
 
+@test "a restart that loses only the last write fails a test, also with down and up, unless the test has removed it" {
+  sed 's/if not line.endswith/if b"4242" in line or not line.endswith/' "$CHECKOUT/clusters/own/raft.py" > forgetful.py
+  write_tests my.bats << 'END'
+setup() { cluster_up 3 -- python3 "$PWD/forgetful.py"; raftctl put 1 4242; raftctl wait converged; }
+teardown() { cluster_down; }
+write() { raftctl wait healthy; raftctl put 2 2; raftctl wait converged; }
+ATtest "restart" { raftctl stop all; raftctl start all; write; }
+ATtest "down" { raftctl down; raftctl up -d; write; }
+ATtest "removed" { raftctl down; find "$(raftctl path)"/n?/ -type f -delete; raftctl up -d; write; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "not ok 1 restart,not ok 2 down,ok 3 removed"
+  assert_output --regexp 'not ok 1.*UNSAFE.*not ok 2.*UNSAFE.*note: not checked: .* across down and up'
+}
+
 @test "a test with a violation is not advised to allow its warnings" {
   write_store
   run -10 as_user RAFTCTL_TEST_ARTIFACTS="$PWD/failures" "$RAFTCTL_BIN" test 2 -f store.yaml -- \
