@@ -58,7 +58,9 @@ static struct raft_shm_mark read_committed(const struct raft_supervisor *supervi
     const struct raft_spec *spec = &supervisor->spec;
     struct promise promises[RAFT_NODES_MAX];
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        promises[i] = read_promise(supervisor, &spec->nodes[i]);
+        /* A learner's acknowledgement commits nothing. */
+        bool votes = spec->nodes[i].member == RAFT_SPEC_VOTER;
+        promises[i] = votes ? read_promise(supervisor, &spec->nodes[i]) : (struct promise){};
     }
 
     struct raft_shm_mark newest = {.index = 0};
