@@ -816,11 +816,10 @@ static struct raft_failover make_failover(const struct raft_succession *successi
         failover.cause = RAFT_FAILOVER_TRANSFER;
     }
 
-    /* A server stops taking writes when it asks its successor, and not only at the deciding vote.
-     */
+    /* A server stops taking writes when it asks its successor, long before the deciding vote. */
     raft_time asked_us = succession->asked_us;
-    if (failover.cause == RAFT_FAILOVER_TRANSFER && is_recent(step, asked_us) &&
-        asked_us < failover.begin.cluster_us) {
+    if (step->reading->is_inferred && failover.cause == RAFT_FAILOVER_TRANSFER &&
+        is_recent(step, asked_us) && asked_us < failover.begin.cluster_us) {
         failover.begin = raft_succession_go_back(step->reading, step->now,
                                                  measure_us(asked_us, step->now.cluster_us));
         gap_us = measure_us(asked_us, end.cluster_us);

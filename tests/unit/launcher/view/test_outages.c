@@ -410,6 +410,7 @@ static void a_handover_that_only_the_successor_reports_is_no_failover(void **sta
 {
     (void)state;
     begin_run(false);
+    timeline->reading.is_inferred = true;
     trace(1000, 2, RAFT_TRACE_TRANSFER_ASKED, 1);
     follow(1002, 1);
     elect(1005, 2);
