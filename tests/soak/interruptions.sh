@@ -94,7 +94,8 @@ for ((round = 1; kills < rounds; round++)); do
   [[ $found == "$restored" ]] || fail_round "the cluster has neither the previous nor the restored data: $found"
   kept_new=$((kept_new + 1))
 
-  kept=$(sed -n 's/^the previous data will be kept in //p' printed)
+  # The line is repeated if a joining node has become a voter during the restore.
+  kept=$(sed -n 's/^the previous data will be kept in //p' printed | tail -n 1)
   "$raftctl" restore "$kept" --yes >>printed 2>&1 || fail_round "the restore cannot be undone"
   [[ $(read_data) == "$previous" ]] || fail_round "$kept lacks the previous data"
 done
