@@ -43,7 +43,7 @@ bool raft_idle_faults_is_unmet(const struct raft_shm *shm, const struct raft_fau
         return false;
     }
 
-    /* The calls of a needed node are in the table of its own cluster. */
+    /* A needed cluster records the calls of its nodes in its own status table. */
     struct raft_fault_clients clients;
     raft_shm_clients_read(shm, &clients);
     if ((raft_fault_slots(fault) & clients.slots) != 0) {

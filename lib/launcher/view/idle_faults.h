@@ -18,7 +18,7 @@ void raft_idle_faults_end(const struct raft_shm *shm, const struct raft_fault *f
  * happen in spite of writes: a node may be slow, may not sync, or may have space left. */
 bool raft_idle_faults_is_unmet(const struct raft_shm *shm, const struct raft_fault *fault);
 
-/* Each field has the id of one fault without a write or a call; 0 = there is none. */
+/* Each field identifies a fault that has affected no write or system call; 0 = there is none. */
 struct raft_idle_faults {
     uint64_t active_disk;
     struct {

@@ -99,7 +99,7 @@ results() { grep -E '^(not )?ok' <<< "$output" | paste -sd,; }
   assert_output --partial 'ended before "raftctl restart n1"'
 }
 
-@test "a test passes with a note if it goes on after down or a signal has ended chaos, but not after a restore" {
+@test "a test gets a note if down or a signal ends chaos early, but none after a restore" {
   local script='
     start() { raftctl chaos --faults none --clients 1 --for 1h & raftctl wait commit+50; }
     start; raftctl down; raftctl up -d

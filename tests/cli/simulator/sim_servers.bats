@@ -161,7 +161,7 @@ fails_until_fixed() {
 
 # bats test_tags=needs:go
 @test "sim: an error of net/rpc is in the trace, the verdict and the page" {
-  # The timers are slowed down, because the elections go on for 40 virtual seconds.
+  # The elections continue for 40 virtual seconds, so slow timers save many messages.
   sed -e 's/^func (r .Raft) AppendEntries.*/&\nif len(args.Entries) > 0 { return rpc.ServerError("no space") }/' \
     -e 's/= [15]00 \* time.Millisecond$/& * 4/' \
     "$subjects_folder/rpc_raft.go" > my.go
